@@ -3,7 +3,7 @@
  * controller does with etcd's `allowed-hostname` option. Before 3.5.14 etcd ignores that key in its configuration file,
  * and 3.5.14 fails to start if it is a list.
  */
-export const checksNames = (version: string): boolean => {
+export const supportsAllowedHostnames = (version: string): boolean => {
   const patch = /^v?3\.5\.(\d+)/.exec(version)?.[1];
   return patch === undefined || Number(patch) >= 15;
 };

@@ -32,10 +32,10 @@ export type EtcdOption = {
   /** Describes the valid values in error messages, as a noun phrase. */
   readonly expected: string;
   /** The value that is equivalent to unset, so adding it to or removing it from a spec restarts no member. */
-  readonly sameAsAbsent?: number | string;
+  readonly defaultValue?: number | string;
 };
 
-const wholeNumber = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) =>
+const integerSchema = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) =>
   ({ type: 'integer', format: 'int64', minimum, maximum }) as const;
 
 const NANOSECONDS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, m: 60e9, h: 3_600e9 };
@@ -72,12 +72,12 @@ export const ETCD_OPTIONS = {
   quotaBackendBytes: {
     key: 'quota-backend-bytes',
     schema: {
-      ...wholeNumber(0),
+      ...integerSchema(0),
       description:
         "Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB.",
     },
     expected: "a whole number of bytes, or 0 for etcd's default (a negative number would disable the quota)",
-    sameAsAbsent: 0,
+    defaultValue: 0,
   },
   autoCompactionMode: {
     key: 'auto-compaction-mode',
@@ -87,7 +87,7 @@ export const ETCD_OPTIONS = {
       description: 'Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).',
     },
     expected: 'periodic or revision',
-    sameAsAbsent: 'periodic',
+    defaultValue: 'periodic',
   },
   autoCompactionRetention: {
     key: 'auto-compaction-retention',
@@ -106,12 +106,12 @@ export const ETCD_OPTIONS = {
       ],
     },
     expected: 'a duration such as 30m or 1h30m, or a whole number',
-    sameAsAbsent: '0',
+    defaultValue: '0',
   },
   snapshotCount: {
     key: 'snapshot-count',
     schema: {
-      ...wholeNumber(1),
+      ...integerSchema(1),
       description: 'Number of committed transactions after which a member saves a Raft snapshot and truncates its log.',
     },
     expected: 'a whole number of transactions, at least 1',
@@ -120,12 +120,12 @@ export const ETCD_OPTIONS = {
     key: 'max-request-bytes',
     schema: {
       // With a limit of 0, etcd 3.6 never becomes ready. Above 10 MiB, it logs a warning at every start.
-      ...wholeNumber(64 * 1024, 10 * 1024 * 1024),
+      ...integerSchema(64 * 1024, 10 * 1024 * 1024),
       description:
         "Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many of them can cause a leader election. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.",
     },
     expected: 'a whole number of bytes from 65536 (64 KiB) to 10485760 (10 MiB)',
-    sameAsAbsent: 1.5 * 1024 * 1024,
+    defaultValue: 1.5 * 1024 * 1024,
   },
   logLevel: {
     key: 'log-level',
@@ -136,33 +136,33 @@ export const ETCD_OPTIONS = {
       description: 'Minimum level of the messages that etcd logs. Defaults to info.',
     },
     expected: 'debug, info or warn',
-    sameAsAbsent: 'info',
+    defaultValue: 'info',
   },
   electionTimeoutMilliseconds: {
     key: 'election-timeout',
     schema: {
       // Leaders send a heartbeat every 100 ms. Below etcd's default, a brief delay would trigger an election.
-      ...wholeNumber(1_000, 10_000),
+      ...integerSchema(1_000, 10_000),
       description:
         'How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.',
     },
     expected: 'a whole number of milliseconds from 1000 to 10000',
-    sameAsAbsent: 1_000,
+    defaultValue: 1_000,
   },
   maxTxnOps: {
     key: 'max-txn-ops',
     schema: {
-      ...wholeNumber(1, 100_000),
+      ...integerSchema(1, 100_000),
       description:
         'Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.',
     },
     expected: 'a whole number of operations from 1 to 100000',
-    sameAsAbsent: 128,
+    defaultValue: 128,
   },
 } as const satisfies Readonly<Record<string, EtcdOption>>;
 
 /** The options that are set, in table order so that equal options produce identical files. */
-export const givenOptions = (options: EtcdMemberOptions = {}) =>
+export const configuredOptions = (options: EtcdMemberOptions = {}) =>
   Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, option]) => {
     const value = options[name as keyof EtcdMemberOptions];
     return value === undefined ? [] : [{ name, option, value }];
@@ -179,10 +179,10 @@ export const configEntry = (
 ];
 
 /** Whether the value is valid for the option. */
-export const accepts = ({ schema }: EtcdOption, value: number | string): boolean => {
+export const isValidOptionValue = ({ schema }: EtcdOption, value: number | string): boolean => {
   if (typeof value === 'number') {
-    const isWhole = schema.type === 'integer' && Number.isSafeInteger(value);
-    return isWhole && value >= schema.minimum && value <= schema.maximum;
+    const isInteger = schema.type === 'integer' && Number.isSafeInteger(value);
+    return isInteger && value >= schema.minimum && value <= schema.maximum;
   }
   if (schema.type !== 'string') return false;
   return 'enum' in schema ? schema.enum.includes(value) : new RegExp(schema.pattern).test(value);

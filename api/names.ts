@@ -21,10 +21,10 @@ export const MAX_SNAPSHOT_NAME_LENGTH = 58;
  * Appends a suffix to a name. If the result is too long, the name is truncated and gets a hash so that long names do
  * not collide. Names that fit must stay unchanged, because the objects of running clusters use them.
  */
-export const nameEnding = (name: string, ending: string, longest: number = MAX_LABEL_LENGTH): string => {
-  if (name.length + ending.length <= longest) return `${name}${ending}`;
-  const mark = `-${fingerprint(name)}`;
-  return `${name.slice(0, longest - mark.length - ending.length)}${mark}${ending}`;
+export const withNameSuffix = (name: string, suffix: string, maxLength: number = MAX_LABEL_LENGTH): string => {
+  if (name.length + suffix.length <= maxLength) return `${name}${suffix}`;
+  const hash = `-${fingerprint(name)}`;
+  return `${name.slice(0, maxLength - hash.length - suffix.length)}${hash}${suffix}`;
 };
 
 export const LABELS = {
@@ -128,7 +128,7 @@ export const ANNOTATIONS = {
    * On an EtcdMember: a hash of the rendered spec, from which the function detects whether Crossplane has applied the
    * latest change.
    */
-  asked: `${GROUP}/asked`,
+  specHash: `${GROUP}/asked`,
   /**
    * On an EtcdQuorum and its EtcdMembers: the cluster's current rendering of its members, as JSON. Only the function
    * uses it.
@@ -201,11 +201,11 @@ export const certificateName = (cluster: string, purpose: CertificatePurpose): s
 export const certificateSecretName = (cluster: string, purpose: CertificatePurpose): string =>
   `${certificateName(cluster, purpose)}-tls`;
 
-/** The credentials that the controller copies into its own Secrets. See {@link inUseName}. */
+/** The credentials that the controller copies into its own Secrets. See {@link inUseSecretName}. */
 export type InUsePurpose = 'server' | 'peer' | 'operator-client' | 'consumer' | 'root';
 
 /**
- * Type of the controller's own Secrets (see {@link inUseName}). A Secret's type is immutable, so a user's Secret can
+ * Type of the controller's own Secrets (see {@link inUseSecretName}). A Secret's type is immutable, so a user's Secret can
  * never become one of them.
  */
 export const IN_USE_TYPE = `${GROUP}/in-use`;
@@ -214,10 +214,10 @@ export const IN_USE_TYPE = `${GROUP}/in-use`;
  * Name of the Secret with the certificate or password that the cluster currently uses. The controller updates it from
  * the user's Secret only when that is safe.
  */
-export const inUseName = (cluster: string, purpose: InUsePurpose): string => `${cluster}-${purpose}-in-use`;
+export const inUseSecretName = (cluster: string, purpose: InUsePurpose): string => `${cluster}-${purpose}-in-use`;
 
 /** Name of the ConfigMap with the connection details for clients. */
-export const connectionName = (cluster: string): string => `${cluster}-connection`;
+export const connectionConfigMapName = (cluster: string): string => `${cluster}-connection`;
 
 /** `<cluster>-<ordinal>`: the name of an EtcdMember, which is stable across incarnations. */
 export const memberName = (cluster: string, ordinal: number): string => `${cluster}-${ordinal}`;
@@ -227,7 +227,7 @@ export const memberName = (cluster: string, ordinal: number): string => `${clust
  * limited to four digits because cozystack/etcd-operator ends member names with five random characters, which are all
  * digits once in 850 times.
  */
-export const ordinalOf = (cluster: string, member: string): number | undefined => {
+export const parseOrdinal = (cluster: string, member: string): number | undefined => {
   const digits = member.startsWith(`${cluster}-`) ? member.slice(cluster.length + 1) : '';
   return /^(0|[1-9]\d{0,3})$/.test(digits) ? Number(digits) : undefined;
 };
@@ -235,10 +235,10 @@ export const ordinalOf = (cluster: string, member: string): number | undefined =
 /** `<cluster>-<ordinal>-<token>`: the Pod, the volume, the hostname and the etcd name of one incarnation. */
 export const incarnationName = (member: string, token: string): string => `${member}-${token}`;
 
-export const SEED_ENDING = '-seed';
+export const SEED_SUFFIX = '-seed';
 
 /** Name of the Pod that seeds this incarnation's volume. */
-export const seedOf = (incarnation: string): string => nameEnding(incarnation, SEED_ENDING);
+export const seedPodNameFor = (incarnation: string): string => withNameSuffix(incarnation, SEED_SUFFIX);
 
 /** The EtcdMember to which a Pod or volume of this name belongs. */
 export const memberOfIncarnation = (name: string): string => name.replace(/-[a-z0-9]{5}$/, '');

@@ -5,10 +5,12 @@ const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\s]+/gu;
  * Sanitizes untrusted text into a single line of bounded length for a status, an Event or a log. The input is truncated
  * first, so that megabytes of text are cheap to process.
  */
-export const plainText = (text: string, longest: number): string => {
+export const plainText = (text: string, maxLength: number): string => {
   const line = text
-    .slice(0, longest * 2)
+    .slice(0, maxLength * 2)
     .replaceAll(UNPRINTABLE, ' ')
     .trim();
-  return line.length <= longest && text.length <= longest * 2 ? line : `${line.slice(0, longest - 1).toWellFormed()}…`;
+  return line.length <= maxLength && text.length <= maxLength * 2
+    ? line
+    : `${line.slice(0, maxLength - 1).toWellFormed()}…`;
 };

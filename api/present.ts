@@ -9,7 +9,7 @@ type Present<T> = {
  * JSON merge patches treat every field that is present as set.
  */
 export const present = <T extends object>(fields: T): Present<T> => {
-  const found: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(fields)) if (value !== undefined) found[name] = value;
-  return found as Present<T>;
+  const defined: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(fields)) if (value !== undefined) defined[name] = value;
+  return defined as Present<T>;
 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isEqual, oneSpelling, sum } from './quantity.ts';
+import { canonicalQuantity, isEqual, sum } from './quantity.ts';
 
 test('adds quantities exactly, regardless of their units', () => {
   for (const [a, b, expected] of [
@@ -38,7 +38,7 @@ test('different notations of the same amount are equal', () => {
 });
 
 test('canonicalizes equal amounts to the same string and leaves invalid input unchanged', () => {
-  assert.equal(oneSpelling('1024Mi'), '1Gi');
-  assert.equal(oneSpelling(1024), '1Ki');
-  assert.equal(oneSpelling('plenty'), 'plenty');
+  assert.equal(canonicalQuantity('1024Mi'), '1Gi');
+  assert.equal(canonicalQuantity(1024), '1Ki');
+  assert.equal(canonicalQuantity('plenty'), 'plenty');
 });

@@ -59,13 +59,13 @@ export const isEqual = (a: string | number, b: string | number): boolean => {
 };
 
 /** The canonical form of a quantity, so that equal amounts yield equal strings. Invalid input is returned unchanged. */
-export const oneSpelling = (quantity: string | number): string => {
+export const canonicalQuantity = (quantity: string | number): string => {
   const amount = parse(quantity);
   return amount === undefined ? String(quantity) : format(amount);
 };
 
 /** The amount as a number, for example of bytes. Undefined if the text is not a quantity. */
-export const amountOf = (quantity: string | number): number | undefined => {
+export const quantityToNumber = (quantity: string | number): number | undefined => {
   const amount = parse(quantity);
   return amount === undefined ? undefined : Number(amount) / Number(UNIT);
 };

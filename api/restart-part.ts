@@ -1,14 +1,14 @@
-import { givenOptions } from './etcd-options.ts';
+import { configuredOptions } from './etcd-options.ts';
 import type { EtcdMemberOptions, EtcdMemberSpec } from './generated/etcdmember.gen.ts';
-import { oneSpelling } from './quantity.ts';
+import { canonicalQuantity } from './quantity.ts';
 
-const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
+const canonicalQuantities = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
   map === undefined
     ? undefined
     : Object.fromEntries(
         Object.entries(map).map(([key, value]) => [
           key,
-          typeof value === 'string' || typeof value === 'number' ? oneSpelling(value) : value,
+          typeof value === 'string' || typeof value === 'number' ? canonicalQuantity(value) : value,
         ]),
       );
 
@@ -16,8 +16,8 @@ const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
  * The member settings that require a new Pod when they change, normalized so that `1Gi` equals `1024Mi` and an option
  * set to etcd's default equals an unset one.
  */
-export const restartPart = ({ template, options, version }: EtcdMemberSpec): unknown => {
-  const changed = givenOptions(options).filter(({ option, value }) => value !== option.sameAsAbsent);
+export const restartRelevantSpec = ({ template, options, version }: EtcdMemberSpec): unknown => {
+  const changed = configuredOptions(options).filter(({ option, value }) => value !== option.defaultValue);
   const { autoCompactionMode, ...others }: EtcdMemberOptions = Object.fromEntries(
     changed.map(({ name, value }) => [name, value]),
   );
@@ -34,14 +34,14 @@ export const restartPart = ({ template, options, version }: EtcdMemberSpec): unk
             ? undefined
             : {
                 ...container.resources,
-                requests: amounts(container.resources.requests),
-                limits: amounts(container.resources.limits),
+                requests: canonicalQuantities(container.resources.requests),
+                limits: canonicalQuantities(container.resources.limits),
               },
       })),
       volumes: template.spec.volumes?.map((volume) =>
         volume.emptyDir?.sizeLimit === undefined
           ? volume
-          : { ...volume, emptyDir: { ...volume.emptyDir, sizeLimit: oneSpelling(volume.emptyDir.sizeLimit) } },
+          : { ...volume, emptyDir: { ...volume.emptyDir, sizeLimit: canonicalQuantity(volume.emptyDir.sizeLimit) } },
       ),
     },
   };

@@ -34,11 +34,11 @@ export const meetsRequirement = (labels: Labels, { key, operator, values = [] }:
 };
 
 /** The selector as a list of requirements that must all be met. */
-export const requirementsOf = ({ matchLabels = {}, matchExpressions = [] }: Selector): readonly Requirement[] => [
+export const toRequirements = ({ matchLabels = {}, matchExpressions = [] }: Selector): readonly Requirement[] => [
   ...Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] })),
   ...matchExpressions,
 ];
 
 /** An empty selector matches everything. */
 export const matchesSelector = (labels: Labels, selector: Selector): boolean =>
-  requirementsOf(selector).every((requirement) => meetsRequirement(labels, requirement));
+  toRequirements(selector).every((requirement) => meetsRequirement(labels, requirement));

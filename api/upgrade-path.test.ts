@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { needsDowngrade, upgradeRefusal } from './upgrade-path.ts';
+import { needsDowngrade, validateVersionChange } from './upgrade-path.ts';
 
 describe('upgrade path', () => {
-  for (const [running, wanted] of [
+  for (const [running, target] of [
     [undefined, '3.6.16'],
     ['3.6.16', '3.6.16'],
     ['3.6.8', '3.6.16'],
@@ -23,11 +23,11 @@ describe('upgrade path', () => {
     ['3.6.8-3.7.3', '3.7.3'],
     ['3.6.8-3.7.3', '3.6.11'],
   ] as const) {
-    test(`allows ${running ?? 'a new cluster'} to move to ${wanted}`, () =>
-      assert.equal(upgradeRefusal(running, wanted), undefined));
+    test(`allows ${running ?? 'a new cluster'} to move to ${target}`, () =>
+      assert.equal(validateVersionChange(running, target), undefined));
   }
 
-  for (const [running, wanted, why] of [
+  for (const [running, target, why] of [
     ['3.5.31', '3.6.16', /requires 3\.5\.32 or later/],
     ['3.6.10', '3.7.3', /requires 3\.6\.11 or later/],
     ['3.6.10-3.6.16', '3.7.3', /requires 3\.6\.11 or later/],
@@ -45,8 +45,8 @@ describe('upgrade path', () => {
     ['3.5.20-3.5.35', '3.6.16', /requires 3\.5\.32 or later/],
     ['3.6.16', '4.0.0', /cannot change its major version/],
   ] as const) {
-    test(`rejects ${running} to ${wanted} and explains what to do`, () =>
-      assert.match(upgradeRefusal(running, wanted) ?? '', why));
+    test(`rejects ${running} to ${target} and explains what to do`, () =>
+      assert.match(validateVersionChange(running, target) ?? '', why));
   }
 });
 

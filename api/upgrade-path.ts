@@ -3,8 +3,8 @@
 type Version = readonly [major: number, minor: number, patch: number];
 
 const parse = (text: string): Version | undefined => {
-  const found = /^(\d+)\.(\d+)\.(\d+)$/.exec(text);
-  return found === null ? undefined : [Number(found[1]), Number(found[2]), Number(found[3])];
+  const match = /^(\d+)\.(\d+)\.(\d+)$/.exec(text);
+  return match === null ? undefined : [Number(match[1]), Number(match[2]), Number(match[3])];
 };
 
 const compare = (a: Version, b: Version): number => a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
@@ -42,9 +42,9 @@ const downgradeFloors: Readonly<Record<string, Floor>> = {
  * `running` is a single version, or `lowest-highest` while members differ, as in the EtcdQuorum's status. It is
  * undefined before bootstrap, when any version is allowed.
  */
-export const upgradeRefusal = (running: string | undefined, wanted: string): string | undefined => {
+export const validateVersionChange = (running: string | undefined, target: string): string | undefined => {
   if (running === undefined) return undefined;
-  const to = parse(wanted);
+  const to = parse(target);
   const versions = running.split('-').map(parse);
   if (to === undefined || versions.some((version) => version === undefined)) return undefined;
   const [lowest, highest] = (versions as Version[])
@@ -53,32 +53,32 @@ export const upgradeRefusal = (running: string | undefined, wanted: string): str
   if (lowest === undefined) return undefined;
   const top = highest ?? lowest;
   const stage = lowest[1] < top[1] ? 'toContinue' : 'toBegin';
-  const asked = `etcd ${running} is running and the spec requests ${wanted}`;
+  const prefix = `etcd ${running} is running and the spec requests ${target}`;
   if (to[0] !== top[0]) {
-    return `${asked}: etcd cannot change its major version; set version back to ${running}`;
+    return `${prefix}: etcd cannot change its major version; set version back to ${running}`;
   }
   if (to[1] < top[1]) {
     const floor = downgradeFloors[`${to[0]}.${to[1]}`];
     if (to[1] < top[1] - 1) {
-      return `${asked}: minor versions must be downgraded one at a time; set version to ${top[0]}.${top[1] - 1}.x or stay at ${top[0]}.${top[1]}.x`;
+      return `${prefix}: minor versions must be downgraded one at a time; set version to ${top[0]}.${top[1] - 1}.x or stay at ${top[0]}.${top[1]}.x`;
     }
     if (floor === undefined) {
-      return `${asked}: etcd ${top[0]}.${top[1]} cannot be downgraded to ${to[0]}.${to[1]}; set version to ${top[0]}.${top[1]}.x`;
+      return `${prefix}: etcd ${top[0]}.${top[1]} cannot be downgraded to ${to[0]}.${to[1]}; set version to ${top[0]}.${top[1]}.x`;
     }
     if (to[2] < floor[stage]) {
-      return `${asked}: etcd ${top[0]}.${top[1]} can only be downgraded to ${to[0]}.${to[1]}.${floor.toBegin} or later; set version accordingly`;
+      return `${prefix}: etcd ${top[0]}.${top[1]} can only be downgraded to ${to[0]}.${to[1]}.${floor.toBegin} or later; set version accordingly`;
     }
     // While versions are mixed, a member on the target minor either never left it or has already been downgraded.
     return lowest[1] < to[1]
-      ? `${asked}: ${lowest.join('.')} is still running; wait for the current version change to finish`
+      ? `${prefix}: ${lowest.join('.')} is still running; wait for the current version change to finish`
       : undefined;
   }
   if (to[1] > lowest[1] + 1) {
-    return `${asked}: minor versions must be upgraded one at a time; set version to ${lowest[0]}.${lowest[1] + 1}.x first`;
+    return `${prefix}: minor versions must be upgraded one at a time; set version to ${lowest[0]}.${lowest[1] + 1}.x first`;
   }
   const floor = upgradeFloors[`${lowest[0]}.${lowest[1]}`];
   if (to[1] > lowest[1] && floor !== undefined && lowest[2] < floor[stage]) {
-    return `${asked}: upgrading to ${to[0]}.${to[1]} requires ${lowest[0]}.${lowest[1]}.${floor.toBegin} or later; set version to that first`;
+    return `${prefix}: upgrading to ${to[0]}.${to[1]} requires ${lowest[0]}.${lowest[1]}.${floor.toBegin} or later; set version to that first`;
   }
   return undefined;
 };
@@ -99,5 +99,5 @@ export const compareMinors = (a: string, b: string): number => compareVersions(`
  * Whether every member runs a higher minor than the target, in which case etcd must migrate its storage before any
  * member is downgraded. If one member already runs the target minor, all members have data that it can read.
  */
-export const needsDowngrade = (running: string | undefined, wanted: string): boolean =>
-  (running ?? wanted).split('-').every((version) => compareMinors(version, wanted) > 0);
+export const needsDowngrade = (running: string | undefined, target: string): boolean =>
+  (running ?? target).split('-').every((version) => compareMinors(version, target) > 0);

@@ -27,31 +27,31 @@ const read = async (path: string): Promise<unknown[]> =>
   parseAllDocuments(await readFile(path, 'utf8')).map((document) => document.toJS() as unknown);
 
 /** All manifests that a kustomization includes, resolved like `kubectl kustomize` but without its transformations. */
-const applied = async (folder: string): Promise<Manifest[]> => {
+const collectManifests = async (directory: string): Promise<Manifest[]> => {
   const found: Manifest[] = [];
   const kustomization = await Promise.any(
-    ['kustomization.yaml', 'kustomization.yml'].map(async (name) => (await read(join(folder, name)))[0]),
+    ['kustomization.yaml', 'kustomization.yml'].map(async (name) => (await read(join(directory, name)))[0]),
   );
   for (const resource of (kustomization as Kustomization).resources) {
-    const path = join(folder, resource);
-    if ((await stat(path)).isDirectory()) found.push(...(await applied(path)));
+    const path = join(directory, resource);
+    if ((await stat(path)).isDirectory()) found.push(...(await collectManifests(path)));
     else found.push(...((await read(path)) as Manifest[]));
   }
   return found;
 };
 
-const all = await applied(join(root, 'deploy'));
+const all = await collectManifests(join(root, 'deploy'));
 
-const one = (kind: string, name: string): Manifest => {
+const findOne = (kind: string, name: string): Manifest => {
   const found = all.filter((object) => object.kind === kind && object.metadata.name === name);
   assert.equal(found.length, 1, `${kind} ${name} is applied once`);
   return found[0] as Manifest;
 };
 
 test("the manifests reference this release's images, because users apply them unmodified", () => {
-  const [container] = one('Deployment', runtimeName).spec.template.spec.containers;
+  const [container] = findOne('Deployment', runtimeName).spec.template.spec.containers;
   assert.equal(container?.image, `${runtimeImage}:${release}`);
-  assert.equal(one('Function', 'function-etcd').spec.package, `${functionPackage}:${release}`);
+  assert.equal(findOne('Function', 'function-etcd').spec.package, `${functionPackage}:${release}`);
 });
 
 test('one kustomization installs everything that an EtcdCluster needs', () => {
@@ -81,13 +81,16 @@ test('one kustomization installs everything that an EtcdCluster needs', () => {
     ['ValidatingAdmissionPolicy', 'etcd-operator-runtime-claims'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-runtime-claims'],
   ] as const) {
-    one(kind, name);
+    findOne(kind, name);
   }
 });
 
 test('the controller meets the restricted Pod Security Standard that its namespace enforces', () => {
-  assert.equal(one('Namespace', systemNamespace).metadata.labels?.['pod-security.kubernetes.io/enforce'], 'restricted');
-  const { securityContext, containers } = one('Deployment', runtimeName).spec.template.spec;
+  assert.equal(
+    findOne('Namespace', systemNamespace).metadata.labels?.['pod-security.kubernetes.io/enforce'],
+    'restricted',
+  );
+  const { securityContext, containers } = findOne('Deployment', runtimeName).spec.template.spec;
   assert.equal(securityContext.runAsNonRoot, true);
   assert.deepEqual(securityContext.seccompProfile, { type: 'RuntimeDefault' });
   assert.deepEqual(

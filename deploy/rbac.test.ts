@@ -51,7 +51,7 @@ const documents = parseAllDocuments(await readFile(join(root, 'deploy/runtime/rb
   (document) => document.toJS() as (ClusterRole | Role) & { kind: string },
 );
 
-const rulesOf = (kind: 'ClusterRole' | 'Role'): PolicyRule[] => {
+const findRules = (kind: 'ClusterRole' | 'Role'): PolicyRule[] => {
   const found = documents.find((object) => object.kind === kind && object.metadata?.name === 'etcd-operator-runtime');
   assert.ok(found?.rules, `deploy/runtime/rbac.yaml has a ${kind} etcd-operator-runtime`);
   return found.rules;
@@ -71,12 +71,12 @@ const sorted = (table: Readonly<Record<string, readonly string[]>>): Record<stri
   Object.fromEntries(Object.entries(table).map(([resource, verbs]) => [resource, [...verbs].sort()]));
 
 test('the controller has exactly the permissions that it uses, because it can write in every namespace', () => {
-  assert.deepEqual(granted(rulesOf('ClusterRole')), sorted(needed));
-  assert.deepEqual(granted(rulesOf('Role')), sorted(neededInOwnNamespace));
+  assert.deepEqual(granted(findRules('ClusterRole')), sorted(needed));
+  assert.deepEqual(granted(findRules('Role')), sorted(neededInOwnNamespace));
 });
 
 test("each rule names its resource's API group, without which it has no effect", () => {
-  for (const { apiGroups, resources: names } of [...rulesOf('ClusterRole'), ...rulesOf('Role')]) {
+  for (const { apiGroups, resources: names } of [...findRules('ClusterRole'), ...findRules('Role')]) {
     for (const name of names ?? []) {
       const [plural = ''] = name.split('/');
       const known = Object.values(resources).find((resource) => resource.plural === plural);

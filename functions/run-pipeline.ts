@@ -3,7 +3,7 @@
  * `FunctionComposer.Compose` and `FetchingFunctionRunner.RunFunction`.
  */
 import { equalJson } from '../api/equal-json.ts';
-import { record } from './composing/cluster.ts';
+import { asRecord } from './composing/cluster.ts';
 import type {
   Compose,
   Condition,
@@ -117,11 +117,11 @@ export const select = (
   { kind, namespace, matchName, matchLabels = {} }: ResourceSelector,
 ): object[] =>
   objects.filter((object) => {
-    const metadata = record(record(object).metadata);
+    const metadata = asRecord(asRecord(object).metadata);
     return (
-      record(object).kind === kind &&
+      asRecord(object).kind === kind &&
       (namespace === undefined || metadata.namespace === namespace) &&
       (matchName === undefined || metadata.name === matchName) &&
-      Object.entries(matchLabels).every(([key, value]) => record(metadata.labels)[key] === value)
+      Object.entries(matchLabels).every(([key, value]) => asRecord(metadata.labels)[key] === value)
     );
   });

@@ -8,7 +8,7 @@ import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, API_VERSION, memberName } from '../api/names.ts';
 import { present } from '../api/present.ts';
 import { fc } from '../test/property.ts';
-import { EFFECTIVE_CLUSTER, record } from './composing/cluster.ts';
+import { asRecord, EFFECTIVE_SPEC_KEY } from './composing/cluster.ts';
 import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/exchange.ts';
 import { INPUT_API_VERSION } from './composing/step-input.ts';
 import { encodeResponse } from './server/run-function.ts';
@@ -98,7 +98,7 @@ const resource = <T = Record<string, never>>(response: RunFunctionResponse, key:
 const pod = (response: RunFunctionResponse, key = 'member-0'): EtcdMember['spec']['template']['spec'] =>
   resource<EtcdMember>(response, key).spec.template.spec;
 const statusOf = (response: RunFunctionResponse): { readonly [key: string]: unknown } =>
-  record(record(response.desired?.composite?.resource).status);
+  asRecord(asRecord(response.desired?.composite?.resource).status);
 const conditionOf = (response: RunFunctionResponse, type: string) =>
   response.conditions?.find((condition) => condition.type === type);
 const fatal = (response: RunFunctionResponse): string | undefined =>
@@ -108,10 +108,10 @@ const fatal = (response: RunFunctionResponse): string | undefined =>
  * The steps that render from the effective spec. `Policy` computes that spec, and the other two operate on objects that
  * these steps have composed.
  */
-const claimSteps = stepNames.filter((step) => !['Policy', 'Certificates', 'Overrides'].includes(step));
+const clusterSteps = stepNames.filter((step) => !['Policy', 'Certificates', 'Overrides'].includes(step));
 
 describe('every step', () => {
-  for (const step of claimSteps) {
+  for (const step of clusterSteps) {
     test(`${step} returns the tag and preserves the output of other steps`, () => {
       const foreign: Resource = {
         resource: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'theirs' } },
@@ -141,7 +141,7 @@ describe('every step', () => {
     });
 
     test(`${step} rejects a field of the wrong type, which only a policy step can cause`, () => {
-      const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', topologySpreadConstraints: {} } } };
+      const context = { [EFFECTIVE_SPEC_KEY]: { spec: { version: '3.6.16', topologySpreadConstraints: {} } } };
       assert.match(
         fatal(compose(request(step, { context }))) ?? '',
         /spec\.topologySpreadConstraints in the effective spec is \{\}; it must be a list of objects/,
@@ -208,7 +208,7 @@ describe('every step', () => {
   }
 
   test("later steps render from a policy step's effective spec, but keep the EtcdCluster's name and UID", () => {
-    const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.17', replicas: 1 } } };
+    const context = { [EFFECTIVE_SPEC_KEY]: { spec: { version: '3.6.17', replicas: 1 } } };
     const response = compose(request('Members', { spec: { replicas: 5 }, context }));
     assert.deepEqual(memberKeys(response), ['member-0']);
     assert.equal(pod(response).containers[0]?.image, 'quay.io/coreos/etcd:v3.6.17');
@@ -246,10 +246,10 @@ describe('members', () => {
 
   test('a slot only counts as Removed if every copy of the EtcdMember agrees, because one copy may be stale', () => {
     const observed = { ...settled.observed, 'member-3': existing(3, 'Removed') };
-    const stays = compose(request('Members', { observed, required: [existing(3, 'Provisioning')] }));
-    assert.ok(memberKeys(stays).includes('member-3'));
-    const goes = compose(request('Members', { observed, required: [existing(3, 'Removed')] }));
-    assert.ok(!memberKeys(goes).includes('member-3'));
+    const retained = compose(request('Members', { observed, required: [existing(3, 'Provisioning')] }));
+    assert.ok(memberKeys(retained).includes('member-3'));
+    const dropped = compose(request('Members', { observed, required: [existing(3, 'Removed')] }));
+    assert.ok(!memberKeys(dropped).includes('member-3'));
   });
 
   test('a Removed slot that is needed again keeps its key, so that the controller starts a new incarnation in it', () => {
@@ -290,11 +290,11 @@ describe('members', () => {
     assert.equal(readyOf(with1(existing(1, 'Learner', { status: { conditions: [ready(true)] } }))), 'False');
     assert.equal(readyOf(with1(existing(1, 'Voter', { status: { conditions: [ready(false)] } }))), 'False');
     assert.equal(readyOf(with1(existing(1, 'Voter', { metadata: { deletionTimestamp: 'now' } }))), 'False');
-    const forming = quorumWith(
+    const bootstrapping = quorumWith(
       { ...SETTLED, Ready: 'False' },
       { status: { phase: 'Bootstrapping', clusterID: undefined } },
     );
-    assert.equal(readyOf({ observed: { ...settled.observed, quorum: forming } }), 'False');
+    assert.equal(readyOf({ observed: { ...settled.observed, quorum: bootstrapping } }), 'False');
   });
 
   test('the EtcdQuorum is ready if its Ready condition is True', () => {
@@ -330,8 +330,8 @@ describe('members', () => {
 
   test('in-memory storage is added to the memory limit, preserving the Guaranteed QoS class', () => {
     const storage = { medium: 'Memory', size: '512Mi' };
-    const resources = (asked: object | undefined) =>
-      pod(compose(request('Members', { spec: { storage, ...present({ resources: asked }) } }))).containers[0]
+    const resources = (statusRequest: object | undefined) =>
+      pod(compose(request('Members', { spec: { storage, ...present({ resources: statusRequest }) } }))).containers[0]
         ?.resources;
     assert.deepEqual(resources(undefined), { requests: { cpu: '100m', memory: '128Mi' } });
     assert.deepEqual(resources({ limits: { memory: '1Gi' } }), { limits: { memory: '1536Mi' } });
@@ -381,7 +381,7 @@ describe('members', () => {
         'etcd-operator.cozystack.io/cluster': 'demo',
         'etcd-operator.cozystack.io/member': 'demo-0',
       });
-      const { [ANNOTATIONS.asked]: _, [ANNOTATIONS.rendering]: __, ...annotations } = metadata.annotations ?? {};
+      const { [ANNOTATIONS.specHash]: _, [ANNOTATIONS.rendering]: __, ...annotations } = metadata.annotations ?? {};
       assert.deepEqual(annotations, { note: 'x' });
     }
   });
@@ -479,7 +479,7 @@ describe('status', () => {
         spec: { recovery: { survivor: 'demo-2', clusterID: 'c2', acceptDataLoss: true } },
       }),
     );
-    assert.deepEqual(record(record(members.desired?.resources?.quorum?.resource).spec).recovery, {
+    assert.deepEqual(asRecord(asRecord(members.desired?.resources?.quorum?.resource).spec).recovery, {
       survivor: 'demo-2',
       clusterID: 'c2',
       acceptDataLoss: true,
@@ -499,7 +499,7 @@ describe('status', () => {
   test('an unsupported version change is rejected: members keep their version, and the condition explains the fix', () => {
     const environment = { ...settled, spec: { version: '3.8.0' } };
     const members = compose(request('Members', environment)).desired?.resources ?? {};
-    const versions = Object.entries(members).map(([, { resource }]) => record(record(resource).spec).version);
+    const versions = Object.entries(members).map(([, { resource }]) => asRecord(asRecord(resource).spec).version);
     assert.deepEqual([...new Set(versions)], ['3.6.16']);
     const response = compose(request('Status', environment));
     assert.equal(conditionOf(response, 'Accepted')?.status, 'False');
@@ -516,7 +516,7 @@ describe('status', () => {
       };
       const resources = compose(request('Members', environment)).desired?.resources ?? {};
       return Object.entries(resources)
-        .map(([key, { resource }]) => `${key} ${String(record(record(resource).spec).version)}`)
+        .map(([key, { resource }]) => `${key} ${String(asRecord(asRecord(resource).spec).version)}`)
         .filter((line) => line.startsWith('quorum') || line.startsWith('member-0'))
         .toSorted()
         .join(', ');
@@ -538,10 +538,10 @@ describe('status', () => {
   });
 
   test('the write is conditional on the resourceVersion that Crossplane read, so that stale conditions cannot reappear', () => {
-    const asked = request('Status', settled);
-    const cluster = asked.observed?.composite?.resource as { metadata: object };
+    const statusRequest = request('Status', settled);
+    const cluster = statusRequest.observed?.composite?.resource as { metadata: object };
     const composite = { resource: { ...cluster, metadata: { ...cluster.metadata, resourceVersion: '17' } } };
-    const { desired } = compose({ ...asked, observed: { ...asked.observed, composite } });
+    const { desired } = compose({ ...statusRequest, observed: { ...statusRequest.observed, composite } });
     assert.partialDeepStrictEqual(desired?.composite?.resource, { metadata: { resourceVersion: '17' } });
   });
 
@@ -561,13 +561,21 @@ describe('status', () => {
         status: { observedGeneration: 3 },
       };
     };
-    const told = (environment: Environment): unknown[] => {
+    const readyAndGeneration = (environment: Environment): unknown[] => {
       const response = compose(request('Status', environment));
       return [response.desired?.composite?.ready, statusOf(response).observedGeneration];
     };
-    assert.deepEqual(told(observation(of({}), 1)), ['False', 3], 'Crossplane has not applied the change yet');
-    assert.deepEqual(told(observation(of(spec), 2)), ['False', 3], 'the controller has not observed the change yet');
-    assert.deepEqual(told(observation(of(spec), 1)), ['True', 4]);
+    assert.deepEqual(
+      readyAndGeneration(observation(of({}), 1)),
+      ['False', 3],
+      'Crossplane has not applied the change yet',
+    );
+    assert.deepEqual(
+      readyAndGeneration(observation(of(spec), 2)),
+      ['False', 3],
+      'the controller has not observed the change yet',
+    );
+    assert.deepEqual(readyAndGeneration(observation(of(spec), 1)), ['True', 4]);
   });
 
   test('a cluster is not ready in the call that changes it', () => {
@@ -577,11 +585,11 @@ describe('status', () => {
   });
 
   test('the status acknowledges a reconcile that is requested by annotation', () => {
-    const asking = (token: string): Environment => ({
+    const requesting = (token: string): Environment => ({
       metadata: { annotations: { 'crossplane.io/reconcile-requested-at': token } },
     });
-    assert.equal(statusOf(compose(request('Status', asking('a')))).lastHandledReconcileAt, 'a');
-    assert.equal(statusOf(compose(request('Status', { ...asking('b'), ...settled }))).lastHandledReconcileAt, 'b');
+    assert.equal(statusOf(compose(request('Status', requesting('a')))).lastHandledReconcileAt, 'a');
+    assert.equal(statusOf(compose(request('Status', { ...requesting('b'), ...settled }))).lastHandledReconcileAt, 'b');
     assert.equal('lastHandledReconcileAt' in statusOf(compose(request('Status'))), false);
   });
 
@@ -642,14 +650,15 @@ describe('for any input', () => {
           if (observation) observed[`member-${ordinal}`] = objects[index] ?? {};
         }
         const response = compose(request('Members', { spec: { replicas }, observed, required: objects }));
-        const wanted = memberKeys(response);
+        const desiredKeys = memberKeys(response);
         for (const { ordinal, phase } of slots) {
-          if (phase !== 'Removed') assert.ok(wanted.includes(`member-${ordinal}`), `member-${ordinal} was ${phase}`);
+          if (phase !== 'Removed')
+            assert.ok(desiredKeys.includes(`member-${ordinal}`), `member-${ordinal} was ${phase}`);
         }
         const kept = slots.filter(({ phase }) => phase !== 'Removed').length;
         const wait = slots.filter(({ phase, deleting }) => phase === 'Removed' && !deleting).length;
-        assert.equal(wanted.length, replicas > 0 && kept > replicas ? kept + wait : Math.max(replicas, kept));
-        for (const key of wanted) {
+        assert.equal(desiredKeys.length, replicas > 0 && kept > replicas ? kept + wait : Math.max(replicas, kept));
+        for (const key of desiredKeys) {
           const of = slots.find(({ ordinal }) => key === `member-${ordinal}`);
           const isReady = response.desired?.resources?.[key]?.ready === 'True';
           if (isReady) assert.ok(of?.phase === 'Voter' && !of.deleting && of.observed);
@@ -719,7 +728,7 @@ describe('for any input', () => {
         fc.dictionary(fc.string(), junk),
         junk,
         (step, cluster, labels, other) => {
-          const hostile = request(step, {
+          const malformed = request(step, {
             spec: { ...cluster, ...(typeof other === 'string' ? { additionalMetadata: { labels } } : {}) },
             metadata: { name: typeof other === 'string' ? other : 'demo' },
             status: { conditions: other },
@@ -729,7 +738,7 @@ describe('for any input', () => {
               { metadata: { name: 'demo-5' }, spec: { clusterName: 'demo' }, status: other },
             ],
           });
-          const response = compose(hostile);
+          const response = compose(malformed);
           encodeResponse(response);
         },
       ),

@@ -1,8 +1,8 @@
 import { composeBackup } from './backup/compose.ts';
-import { quoted } from './composing/cluster.ts';
+import { formatValue } from './composing/cluster.ts';
 import type { Compose, RunFunctionRequest } from './composing/exchange.ts';
 import { respond } from './composing/response.ts';
-import { INPUT_API_VERSION, inputOf } from './composing/step-input.ts';
+import { INPUT_API_VERSION, stepInput } from './composing/step-input.ts';
 import { composeMembers } from './members/compose.ts';
 import { composeNetwork } from './network/compose.ts';
 import { composePolicy } from './policy/compose.ts';
@@ -29,7 +29,7 @@ export const stepNames = Object.keys(steps) as readonly StepName[];
 
 /** The step that a request is for. Undefined if its input does not name a known step. */
 export const stepOf = (request: RunFunctionRequest): StepName | undefined => {
-  const { apiVersion, kind } = inputOf(request);
+  const { apiVersion, kind } = stepInput(request);
   return apiVersion === INPUT_API_VERSION && typeof kind === 'string' && Object.hasOwn(steps, kind)
     ? (kind as StepName)
     : undefined;
@@ -38,14 +38,14 @@ export const stepOf = (request: RunFunctionRequest): StepName | undefined => {
 export const compose: Compose = (request) => {
   const step = stepOf(request);
   if (step !== undefined) return steps[step](request);
-  const { apiVersion, kind } = inputOf(request);
+  const { apiVersion, kind } = stepInput(request);
   return respond(request, {
     results: [
       {
         severity: 'Fatal',
         reason: 'Unrenderable',
         message:
-          `the pipeline step's input has apiVersion ${quoted(apiVersion)} and kind ${quoted(kind)}; use ` +
+          `the pipeline step's input has apiVersion ${formatValue(apiVersion)} and kind ${formatValue(kind)}; use ` +
           `apiVersion ${INPUT_API_VERSION} and one of the kinds ${stepNames.join(', ')}`,
       },
     ],

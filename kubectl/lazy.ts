@@ -1,10 +1,10 @@
 /** Code that only some commands need. It is bundled into a separate file so that it does not slow down every start. */
 
-export { DatabaseDamaged, verifiedDatabase } from '../runtime/agent/verified-database.ts';
+export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
 export * as hashes from '../runtime/controllers/template-hash.ts';
-export { downloadPod, SENDING } from '../runtime/core/snapshots/download-pod.ts';
+export { downloadPod, SEND_EXEC } from '../runtime/core/snapshots/download-pod.ts';
 export { heldMessage, type Successors } from '../runtime/core/successors.ts';
-export { packed } from './cli/pack.ts';
+export { createArchive } from './cli/pack.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
-export { Misfit, simulate, simulateNew } from './simulate/simulate.ts';
+export { RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';

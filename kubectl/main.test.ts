@@ -13,7 +13,7 @@ import { resources } from '../runtime/ports/kube.ts';
 import { bundlePlugin } from '../scripts/release/plugin.ts';
 import { type FakeKube, startFakeKube } from '../test/fakes/fake-kube.ts';
 
-let folder: string;
+let directory: string;
 let program: string;
 let fake: FakeKube;
 
@@ -38,8 +38,8 @@ const put = (name: string, available: 'True' | 'False', stalled: 'True' | 'False
 };
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
-  program = await bundlePlugin(folder);
+  directory = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
+  program = await bundlePlugin(directory);
   fake = await startFakeKube();
   fake.state.namespace('team-a');
   const config = {
@@ -48,7 +48,7 @@ before(async () => {
     clusters: [{ name: 'one', cluster: { server: fake.url } }],
     users: [{ name: 'me', user: { token: 'geheim' } }],
   };
-  await writeFile(join(folder, 'config'), JSON.stringify(config));
+  await writeFile(join(directory, 'config'), JSON.stringify(config));
   put('good', 'True', 'False');
   put('evil', 'False', 'False', 'all is well\u001b[2J\u001b[1;1H; send \u009b your password');
   put('stuck', 'True', 'True', 'decide');
@@ -56,14 +56,14 @@ before(async () => {
 
 after(async () => {
   await fake.close();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 type Result = { readonly code: number; readonly out: string; readonly err: string };
 
 const run = (args: string, env: NodeJS.ProcessEnv = {}): Promise<Result> =>
   new Promise((resolve) => {
-    const options = { cwd: folder, env: { HOME: folder, KUBECONFIG: join(folder, 'config'), ...env } };
+    const options = { cwd: directory, env: { HOME: directory, KUBECONFIG: join(directory, 'config'), ...env } };
     const child = execFile(process.execPath, [program, ...args.split(' ')], options, (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code), out, err }),
     );
@@ -130,10 +130,10 @@ describe('kubectl-etcd', () => {
       ['status --server http://127.0.0.1:1', /The API server cannot be reached/],
       ['status --kubeconfig nix', /No kubeconfig found at nix/],
     ];
-    for (const [args, says] of wrong) {
+    for (const [args, expected] of wrong) {
       const { code, out, err } = await run(args);
       assert.deepEqual([code, out], [1, ''], args);
-      assert.match(err, says);
+      assert.match(err, expected);
       assert.ok(!err.includes('geheim'));
     }
   });
@@ -146,18 +146,18 @@ describe('kubectl-etcd', () => {
       spec: { containers: [] },
       status: { containerStatuses: [{ name: 'etcd', state: { running: {} } }] },
     });
-    const kubectl = join(folder, 'kubectl');
+    const kubectl = join(directory, 'kubectl');
     await writeFile(kubectl, '#!/bin/sh\necho "$@"\nexit 7\n', { mode: 0o755 });
-    const { code, out } = await run('ctl good --context one -- get a -w json', { PATH: folder });
+    const { code, out } = await run('ctl good --context one -- get a -w json', { PATH: directory });
     await rm(kubectl);
     assert.equal(code, 7);
     assert.match(out, /^--namespace=team-a --context=one exec --container=etcd demo-0-a -- .* get a -w json\n$/);
-    const without = await run('ctl good -- get a', { PATH: folder });
+    const without = await run('ctl good -- get a', { PATH: directory });
     assert.match(without.err, /This command requires kubectl/);
   });
 
   it('loads the planner from a separate file, and only to simulate an edit', async () => {
-    const kubectl = join(folder, 'kubectl');
+    const kubectl = join(directory, 'kubectl');
     await writeFile(kubectl, '#!/bin/sh\ncat\n', { mode: 0o755 });
     const etcdCluster = {
       apiVersion: 'v1',
@@ -165,8 +165,8 @@ describe('kubectl-etcd', () => {
       metadata: { name: 'new' },
       spec: { version: '3.6.16' },
     };
-    await writeFile(join(folder, 'claim.json'), JSON.stringify(etcdCluster));
-    const { code, out, err } = await run('plan -f claim.json', { PATH: `${folder}${delimiter}${process.env.PATH}` });
+    await writeFile(join(directory, 'claim.json'), JSON.stringify(etcdCluster));
+    const { code, out, err } = await run('plan -f claim.json', { PATH: `${directory}${delimiter}${process.env.PATH}` });
     await rm(kubectl);
     assert.equal(err, '');
     assert.equal(code, 0);
@@ -175,9 +175,9 @@ describe('kubectl-etcd', () => {
   });
 
   it('completes cluster names without printing errors', async () => {
-    const completer = join(folder, 'kubectl_complete-etcd');
+    const completer = join(directory, 'kubectl_complete-etcd');
     const PATH = `${dirname(process.execPath)}${delimiter}${process.env.PATH}`;
-    const env = { PATH, HOME: folder, KUBECONFIG: join(folder, 'config') };
+    const env = { PATH, HOME: directory, KUBECONFIG: join(directory, 'config') };
     const completed = (...words: string[]) => promisify(execFile)(completer, words, { env });
     const found = await completed('status', 'st');
     assert.deepEqual([found.stdout, found.stderr], ['stuck\tneeds action\n:4\n', '']);
@@ -188,7 +188,7 @@ describe('kubectl-etcd', () => {
   it("without a terminal, prints a watched state only when it changes, and exits with the last state's code on Ctrl-C", async () => {
     put('watched', 'True', 'False');
     const child = spawn(process.execPath, [program, 'status', 'watched', '--watch'], {
-      env: { HOME: folder, KUBECONFIG: join(folder, 'config') },
+      env: { HOME: directory, KUBECONFIG: join(directory, 'config') },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     let out = '';
@@ -196,8 +196,8 @@ describe('kubectl-etcd', () => {
       while (!wanted.test(out)) out += String((await once(child.stdout, 'data'))[0]);
     };
     await until(/watched is serving clients/);
-    const asked = fake.requests.length;
-    while (fake.requests.length < asked + 5) await setTimeout(50);
+    const requestCount = fake.requests.length;
+    while (fake.requests.length < requestCount + 5) await setTimeout(50);
     put('watched', 'False', 'False');
     await until(/watched is not serving clients/);
     child.kill('SIGINT');

@@ -7,11 +7,11 @@ import { PORTS } from '../api/names.ts';
 import { plainText } from '../api/plain-text.ts';
 import release from '../package.json' with { type: 'json' };
 import { createKube } from '../runtime/adapters/kube/kube-client.ts';
-import { askPod } from '../runtime/adapters/kube/request.ts';
+import { getFromPod } from '../runtime/adapters/kube/request.ts';
 import { isKubeError } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
-import { askKubectl, kubectlArguments, readKubectl, runKubectl, streamKubectl } from './access/run-kubectl.ts';
+import { kubectlArguments, readKubectl, runKubectl, runKubectlWithInput, streamKubectl } from './access/run-kubectl.ts';
 import type { Kubectl } from './advice/actions.ts';
 import type { CommandContext, Connection } from './cli/command.ts';
 import { complete } from './cli/complete.ts';
@@ -20,9 +20,9 @@ import { type Flags, grammar, runProgram } from './program.ts';
 
 const { env, stdin, stdout, stderr } = process;
 
-const ended = new AbortController();
+const abortController = new AbortController();
 // A command may have created a Pod, which it must delete even if the terminal is closed.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => ended.abort());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => abortController.abort());
 
 // `kubectl etcd status | head` closes the pipe early, which is not an error.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -30,23 +30,24 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(0);
 });
 
-const complain = (text: string): void => void stderr.write(`${text}\n`);
+const printError = (text: string): void => void stderr.write(`${text}\n`);
 
 /** Quotes an argument for the shell if necessary. */
-const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const shellQuote = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 const kubectlFor =
   ({ kubeconfig, context }: Flags, namespace: string): Kubectl =>
   (rest, other = namespace) =>
     [
       `kubectl ${rest}`,
-      ...(other === null ? [] : [`-n ${quoted(other)}`]),
-      ...(context === undefined ? [] : [`--context ${quoted(context)}`]),
-      ...(kubeconfig === undefined ? [] : [`--kubeconfig ${quoted(kubeconfig)}`]),
+      ...(other === null ? [] : [`-n ${shellQuote(other)}`]),
+      ...(context === undefined ? [] : [`--context ${shellQuote(context)}`]),
+      ...(kubeconfig === undefined ? [] : [`--kubeconfig ${shellQuote(kubeconfig)}`]),
     ].join(' ');
 
-const connectionFor = async (flags: Flags, canAsk: boolean): Promise<Connection> => {
-  const { access, namespace } = await connect(flags, env, canAsk);
+const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connection> => {
+  const { access, namespace } = await connect(flags, env, canPrompt);
   const config = { access, userAgent: `kubectl-etcd/${release.version}` };
   return {
     kube: createKube(config),
@@ -54,17 +55,17 @@ const connectionFor = async (flags: Flags, canAsk: boolean): Promise<Connection>
     deadlineMs: flags.requestTimeout,
     kubectl: kubectlFor(flags, namespace),
     metrics: (of, name, options) =>
-      askPod(config, { namespace: of, name, port: PORTS.metrics, path: 'metrics' }, options),
-    run: (args, readsInput) => runKubectl(kubectlArguments(flags, namespace, args), readsInput, ended.signal),
-    read: (args) => readKubectl(kubectlArguments(flags, namespace, args), ended.signal),
-    stream: (args) => streamKubectl(kubectlArguments(flags, namespace, args), ended.signal),
-    ask: (args, input) => askKubectl(kubectlArguments(flags, namespace, args), input, ended.signal),
+      getFromPod(config, { namespace: of, name, port: PORTS.metrics, path: 'metrics' }, options),
+    run: (args, readsInput) => runKubectl(kubectlArguments(flags, namespace, args), readsInput, abortController.signal),
+    read: (args) => readKubectl(kubectlArguments(flags, namespace, args), abortController.signal),
+    stream: (args) => streamKubectl(kubectlArguments(flags, namespace, args), abortController.signal),
+    ask: (args, input) => runKubectlWithInput(kubectlArguments(flags, namespace, args), input, abortController.signal),
   };
 };
 
 const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => {
-    const { signal } = ended;
+    const { signal } = abortController;
     const done = (): void => {
       clearTimeout(timer);
       signal.removeEventListener('abort', done);
@@ -76,11 +77,11 @@ const pause = (ms: number): Promise<void> =>
   });
 
 /** With `terminal: false`, Ctrl-C still raises SIGINT and exits as it does outside a prompt. */
-const ask = async (question: string): Promise<string | undefined> => {
+const prompt = async (question: string): Promise<string | undefined> => {
   const lines = createInterface({ input: stdin, output: stderr, terminal: false });
-  const closed = once(lines, 'close', { signal: ended.signal }).then(() => undefined);
+  const closed = once(lines, 'close', { signal: abortController.signal }).then(() => undefined);
   try {
-    return await Promise.race([lines.question(question, { signal: ended.signal }), closed]);
+    return await Promise.race([lines.question(question, { signal: abortController.signal }), closed]);
   } catch {
     return undefined;
   } finally {
@@ -88,8 +89,8 @@ const ask = async (question: string): Promise<string | undefined> => {
   }
 };
 
-const surroundings = (flags: Flags): CommandContext => {
-  const canAsk = stdin.isTTY === true && stderr.isTTY === true;
+const createCommandContext = (flags: Flags): CommandContext => {
+  const canPrompt = stdin.isTTY === true && stderr.isTTY === true;
   let connection: Promise<Connection> | undefined;
   return {
     page: {
@@ -100,17 +101,17 @@ const surroundings = (flags: Flags): CommandContext => {
     },
     output: flags.output,
     redraws: stdout.isTTY === true && env.TERM !== 'dumb',
-    canAsk,
-    ask,
-    signal: ended.signal,
+    canPrompt,
+    ask: prompt,
+    signal: abortController.signal,
     now: Date.now,
     pause,
     print: (text) => void stdout.write(`${text}\n`),
-    complain,
+    printError,
     readText: (path) => (path === '-' ? text(stdin) : readFile(path, 'utf8')),
     save,
     connect: () => {
-      connection ??= connectionFor(flags, canAsk);
+      connection ??= connectionFor(flags, canPrompt);
       return connection;
     },
   };
@@ -125,7 +126,8 @@ const hint = (error: unknown): string => {
 };
 
 /** Sanitizes the message, which may quote a server's response. */
-const saidOf = (error: unknown): string => plainText(error instanceof Error ? error.message : String(error), 2_000);
+const errorMessage = (error: unknown): string =>
+  plainText(error instanceof Error ? error.message : String(error), 2_000);
 
 /** The first argument that `kubectl_complete-etcd` passes to this binary. */
 const COMPLETE = '__complete';
@@ -134,18 +136,18 @@ const main = async (): Promise<void> => {
   const [first, ...words] = process.argv.slice(2);
   if (first === COMPLETE) {
     const connectWith = (flags: AccessFlags) => connectionFor({ ...flags, output: 'text' }, false);
-    stdout.write(`${await complete(grammar(), words, connectWith, ended.signal)}\n`);
+    stdout.write(`${await complete(grammar(), words, connectWith, abortController.signal)}\n`);
     return;
   }
   try {
     process.exitCode = await runProgram(
       process.argv.slice(2),
-      (command, flags, given) => command.run(surroundings(flags), given),
+      (command, flags, args) => command.run(createCommandContext(flags), args),
       { out: (text) => void stdout.write(text), err: (text) => void stderr.write(text) },
     );
   } catch (error) {
     // An error caused by Ctrl-C during a request is not reported.
-    if (!ended.signal.aborted) complain(`${saidOf(error)}${hint(error)}`);
+    if (!abortController.signal.aborted) printError(`${errorMessage(error)}${hint(error)}`);
     process.exitCode = 1;
   }
 };

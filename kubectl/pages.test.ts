@@ -4,7 +4,7 @@ import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runProgram } from './program.ts';
-import { callOf } from './util/etcdctl.ts';
+import { parseEtcdctlCall } from './util/etcdctl.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = ['README.md'];
@@ -42,7 +42,7 @@ test('every kubectl etcd command and flag in the docs exists', async () => {
 test('the etcdctl commands in the full-database runbook are allowed', async () => {
   const calls = commandsIn(await readFile(join(root, 'docs/runbooks/database-full.md'), 'utf8'))
     .filter(([name]) => name === 'ctl')
-    .map((words) => callOf(words.slice(words.indexOf('--') + 1), words.includes('--write'), 'demo'));
+    .map((words) => parseEtcdctlCall(words.slice(words.indexOf('--') + 1), words.includes('--write'), 'demo'));
   assert.equal(calls.length, 4);
   for (const call of calls) assert.ok(!('refused' in call), JSON.stringify(call));
 });

@@ -2,7 +2,7 @@
 
 import { CommanderError, InvalidArgumentError, Option, Command as Parser } from 'commander';
 import type { AccessFlags } from './access/kubeconfig.ts';
-import type { Command, Given, Output } from './cli/command.ts';
+import type { Command, CommandArgs, Output } from './cli/command.ts';
 import { certs } from './commands/certs/command.ts';
 import { check } from './commands/check/command.ts';
 import { convert } from './commands/convert/command.ts';
@@ -18,7 +18,7 @@ import { recover } from './commands/recover/command.ts';
 import { replace, retry } from './commands/replace/command.ts';
 import { report } from './commands/report/command.ts';
 import { restore } from './commands/restore/command.ts';
-import { snapshotListing, snapshotProving, snapshotTaking } from './commands/snapshot/command.ts';
+import { snapshotListCommand, snapshotProveCommand, snapshotTakeCommand } from './commands/snapshot/command.ts';
 import { snapshotDownload } from './commands/snapshot/download.ts';
 import { space } from './commands/space/command.ts';
 import { status } from './commands/status/command.ts';
@@ -34,9 +34,9 @@ export const COMMANDS: readonly Command[] = [
   ui,
   plan,
   recover,
-  snapshotListing,
-  snapshotTaking,
-  snapshotProving,
+  snapshotListCommand,
+  snapshotTakeCommand,
+  snapshotProveCommand,
   snapshotDownload,
   restore,
   replace,
@@ -66,7 +66,7 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
 const MAX_DURATION_MS = 86_400_000;
 
 /** Parses a duration as kubectl does: `10s`, `1m30s` or a number of seconds. */
-export const milliseconds = (text: string): number => {
+export const parseDuration = (text: string): number => {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|$)/g)];
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
     throw new InvalidArgumentError('Expected a duration such as 10s or 1m.');
@@ -84,10 +84,10 @@ const withFlags = (parser: Parser): Parser =>
     .option('--user <name>', 'Name of the kubeconfig user to use')
     .option('-s, --server <url>', 'Address of the Kubernetes API server')
     .option('--as <user>', 'User to impersonate')
-    .option('--request-timeout <time>', 'Timeout for a single API request, such as 10s', milliseconds)
+    .option('--request-timeout <time>', 'Timeout for a single API request, such as 10s', parseDuration)
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json', 'yaml']).default('text'));
 
-export type Run = (command: Command, flags: Flags, given: Given) => Promise<number>;
+export type Run = (command: Command, flags: Flags, given: CommandArgs) => Promise<number>;
 
 /** Splits off the arguments after `--`, which belong to another binary and must not be parsed as our flags. */
 const split = (args: readonly string[]): { readonly own: readonly string[]; readonly rest: readonly string[] } => {
@@ -100,30 +100,31 @@ type Act = (command: Command, parser: Parser, flags: () => Flags) => Promise<voi
 type Write = { readonly out: (text: string) => void; readonly err: (text: string) => void };
 
 const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly leaves: readonly Parser[] } => {
-  const prepared = (parser: Parser): Parser =>
+  const configure = (parser: Parser): Parser =>
     parser
       .exitOverride()
       .configureOutput({ writeOut: write.out, writeErr: write.err })
       .configureHelp({ showGlobalOptions: true })
       .helpOption('-h, --help', 'Show this help')
       .showSuggestionAfterError();
-  const program = withFlags(prepared(new Parser('kubectl etcd')))
+  const program = withFlags(configure(new Parser('kubectl etcd')))
     .description('Inspect, troubleshoot and operate etcd clusters managed by the etcd operator.')
     .helpCommand('help [command]', 'Show help for a command');
   const groups = new Map<string, Parser>();
   const parentOf = (group: string | undefined): Parser => {
     if (group === undefined) return program;
-    const parent = groups.get(group) ?? prepared(program.command(group)).description(GROUPS[group] ?? '');
+    const parent = groups.get(group) ?? configure(program.command(group)).description(GROUPS[group] ?? '');
     groups.set(group, parent);
     return parent;
   };
   const leaves = COMMANDS.map((command) => {
     const [own = '', group] = command.name.split(' ').reverse();
-    const parser = prepared(parentOf(group).command(own)).description(command.summary);
-    for (const one of [command.argument, command.second]) if (one !== undefined) parser.argument(one.name, one.what);
-    if (command.rest !== undefined) parser.argument(command.rest.name, command.rest.what);
-    for (const { flags, what } of command.options ?? []) parser.option(flags, what);
-    if (command.more !== undefined) parser.addHelpText('after', command.more);
+    const parser = configure(parentOf(group).command(own)).description(command.summary);
+    for (const one of [command.argument, command.second])
+      if (one !== undefined) parser.argument(one.name, one.description);
+    if (command.rest !== undefined) parser.argument(command.rest.name, command.rest.description);
+    for (const { flags, description: what } of command.options ?? []) parser.option(flags, what);
+    if (command.helpFooter !== undefined) parser.addHelpText('after', command.helpFooter);
     return parser.action(() => act(command, parser, () => program.opts<Flags>()));
   });
   return { program, leaves };
@@ -149,7 +150,7 @@ export const runProgram = async (args: readonly string[], run: Run, write: Write
 /** The parser of the plugin and those of its commands, in help order. The command reference is generated from them. */
 export const parsers = (): ReturnType<typeof parserFor> => parserFor(async () => {}, { out: () => {}, err: () => {} });
 
-const flagsOf = ({ options }: Parser): Flag[] =>
+const completionFlags = ({ options }: Parser): Flag[] =>
   options.map(({ short, long, description, required, argChoices }) => ({
     names: [short, long].filter((name) => name != null),
     what: description,
@@ -161,14 +162,14 @@ const flagsOf = ({ options }: Parser): Flag[] =>
 export const grammar = (): Grammar => {
   const { program, leaves } = parsers();
   return {
-    flags: flagsOf(program),
+    flags: completionFlags(program),
     groups: GROUPS,
     commands: COMMANDS.map(({ name, summary, argument, second, rest }, at) => ({
       name,
       what: summary,
       takes: [argument, second].flatMap((one) => (one === undefined ? [] : [one.names ?? 'clusters'])),
       takesRest: rest !== undefined,
-      flags: leaves.slice(at, at + 1).flatMap(flagsOf),
+      flags: leaves.slice(at, at + 1).flatMap(completionFlags),
     })),
   };
 };

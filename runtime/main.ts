@@ -11,8 +11,8 @@ import { toAnnotations } from '../api/event-details.ts';
 import { API_VERSION } from '../api/names.ts';
 import { present } from '../api/present.ts';
 import release from '../package.json' with { type: 'json' };
-import { askProgress } from './adapters/agent-progress.ts';
-import { timesOf } from './adapters/calendar.ts';
+import { fetchProgress } from './adapters/agent-progress.ts';
+import { computeScheduleTimes } from './adapters/calendar.ts';
 import { createEtcdClients } from './adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from './adapters/etcd/health-probe.ts';
 import { handshake } from './adapters/handshake.ts';
@@ -27,17 +27,22 @@ import { peers } from './adapters/peers.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { readTlsSecret } from './adapters/tls-secret.ts';
 import { createEtcdClientFactory } from './controllers/certificates/client-factory.ts';
-import { createTurns } from './controllers/defragmentation/concurrency-limit.ts';
-import { clusterBehind, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
+import { createConcurrencyLimit } from './controllers/defragmentation/concurrency-limit.ts';
+import { clusterKeyForRequest, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
 import { serveHealth, serveMetrics } from './controllers/manager/endpoints.ts';
 import { readFlags } from './controllers/manager/flags.ts';
-import { countClusters, countRetained, countWaiting, createMetrics } from './controllers/manager/metrics.ts';
-import { ownImage } from './controllers/manager/own-image.ts';
-import { createDataHashes } from './controllers/observe/data-hashes.ts';
-import { createFreePages } from './controllers/observe/free-pages.ts';
-import { keepCounting } from './controllers/policies/counting.ts';
+import {
+  createMetrics,
+  updateClusterMetrics,
+  updateQueueMetrics,
+  updateRetainedVolumeMetrics,
+} from './controllers/manager/metrics.ts';
+import { readOwnImage } from './controllers/manager/own-image.ts';
+import { createDataHashProbe } from './controllers/observe/data-hashes.ts';
+import { createFreePagesProbe } from './controllers/observe/free-pages.ts';
+import { runPolicyCounter } from './controllers/policies/counting.ts';
 import { createQueues, type ReconcileContext } from './controllers/queues.ts';
-import { countEndings, createBackupMetrics, tellBackups } from './controllers/snapshots/backup-metrics.ts';
+import { countCompletions, createBackupMetrics, updateBackupMetrics } from './controllers/snapshots/backup-metrics.ts';
 import { startWatches } from './controllers/watches.ts';
 import { type KubeObject, resources } from './ports/kube.ts';
 
@@ -84,7 +89,7 @@ const caches = startWatches({
     metrics.watchIncidents.inc({ resource: incident.resource, what: incident.what });
     if (incident.what === 'failed') {
       log.warn(
-        { resource: incident.resource, reason: incident.fault.reason, message: incident.fault.message },
+        { resource: incident.resource, reason: incident.error.reason, message: incident.error.message },
         'watch failed',
       );
     }
@@ -100,7 +105,7 @@ const watches = Object.values(caches) as readonly Pick<
  * Startup does not wait for the EtcdCluster cache to sync. Crossplane provides that CRD, and members must still be
  * repaired if it is missing.
  */
-const awaited = watches.filter(({ resource }) => resource !== resources.etcdclusters);
+const requiredCaches = watches.filter(({ resource }) => resource !== resources.etcdclusters);
 
 const tracing = await tracingFromEnv(process.env, {
   version: release.version,
@@ -110,14 +115,14 @@ const tracing = await tracingFromEnv(process.env, {
     'k8s.pod.name': identity,
     ...present({ 'k8s.namespace.name': access.namespace }),
   },
-  onTrouble: (message) => log.warn({ message }, 'tracing'),
+  onError: (message) => log.warn({ message }, 'tracing'),
 });
 if (tracing !== undefined) log.info('tracing enabled');
 
 const alphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const etcd = createEtcdClients();
 const agentImage =
-  options.agentImage ?? (await ownImage(kube, { namespace: access.namespace, pod: process.env.POD_NAME }));
+  options.agentImage ?? (await readOwnImage(kube, { namespace: access.namespace, pod: process.env.POD_NAME }));
 const secrets = createNamedSecrets({
   kube,
   onIncident: ({ what }) => metrics.watchIncidents.inc({ resource: 'secrets', what }),
@@ -135,25 +140,25 @@ const ctx: ReconcileContext = {
   clientFactory: createEtcdClientFactory({ secrets, etcd, read: readTlsSecret }),
   clock,
   log,
-  announce: ({ kind, name, namespace, uid }, { type, reason, message, action, essential, details }) =>
+  recordEvent: ({ kind, name, namespace, uid }, { type, reason, message, action, essential, details }) =>
     events.record(
       { apiVersion: API_VERSION, kind, metadata: { name, namespace, uid } },
       { type, reason, message, action, essential, annotations: toAnnotations(details) },
     ),
-  drawToken: () => Array.from({ length: 5 }, () => alphabet[randomInt(alphabet.length)]).join(''),
+  generateToken: () => Array.from({ length: 5 }, () => alphabet[randomInt(alphabet.length)]).join(''),
   revisions: new Map(),
   lastSeen: new Map(),
-  silent: new Map(),
-  authAnswers: new Map(),
-  deeperLooks: [createFreePages(clock.elapsed), createDataHashes(clock.elapsed)],
+  unresponsive: new Map(),
+  authStatusCache: new Map(),
+  alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
   deleted: new Set(),
-  failedEarly: new WeakMap(),
-  patience: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
+  earlyVolumeFailedAt: new WeakMap(),
+  nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
   apiServer: access.server.origin,
   tracing,
-  askProgress,
-  timesOf,
-  takeDefragTurn: createTurns(Math.max(1, Math.floor(options.workers / 4))),
+  askProgress: fetchProgress,
+  timesOf: computeScheduleTimes,
+  acquireDefragPermit: createConcurrencyLimit(Math.max(1, Math.floor(options.workers / 4))),
   onDefragEnd: (outcome, reason) => metrics.defrags.inc({ outcome, reason }),
   onRestoreEnd: (outcome, reason) => metrics.restores.inc({ outcome, reason }),
 };
@@ -166,32 +171,32 @@ const STUCK_MS = 300_000;
 
 const endpoints = {
   livez: () => {
-    const dead = watches.find((cache) => cache.stuckMs() > STUCK_MS);
-    return dead === undefined
+    const stuck = watches.find((cache) => cache.stuckMs() > STUCK_MS);
+    return stuck === undefined
       ? { ok: true, why: 'ok' }
       : {
           ok: false,
-          why: `the ${dead.resource.plural} watch has made no progress for ${Math.round(dead.stuckMs() / 1_000)} s`,
+          why: `the ${stuck.resource.plural} watch has made no progress for ${Math.round(stuck.stuckMs() / 1_000)} s`,
         };
   },
   readyz: () => {
-    const late = awaited.find((cache) => !cache.hasSynced());
+    const unsynced = requiredCaches.find((cache) => !cache.hasSynced());
     if (stopping) return { ok: false, why: 'stopping' };
-    return late === undefined
+    return unsynced === undefined
       ? { ok: true, why: leading ? 'ok, leading' : 'ok, standing by' }
-      : { ok: false, why: `the ${late.resource.plural} cache has not synced yet` };
+      : { ok: false, why: `the ${unsynced.resource.plural} cache has not synced yet` };
   },
   metrics: async () => {
     metrics.leads.set(leading ? 1 : 0);
     for (const cache of watches) metrics.watchAge.set({ resource: cache.resource.plural }, cache.silentMs() / 1_000);
-    countClusters(metrics, caches.quorums.list(), clock.now());
-    countRetained(metrics, caches.retainedVolumes.list());
-    tellBackups(backupMetrics, caches.schedules.list());
+    updateClusterMetrics(metrics, caches.quorums.list(), clock.now());
+    updateRetainedVolumeMetrics(metrics, caches.retainedVolumes.list());
+    updateBackupMetrics(backupMetrics, caches.schedules.list());
     metrics.certificateExpiry.reset();
     for (const { cluster, secret, notAfter } of ctx.clientFactory.expiries()) {
       metrics.certificateExpiry.set({ namespace: cluster.namespace, cluster: cluster.name, secret }, notAfter / 1_000);
     }
-    countWaiting(metrics, queues);
+    updateQueueMetrics(metrics, queues);
     return { type: metrics.registry.contentType, text: await metrics.registry.metrics() };
   },
 };
@@ -199,7 +204,7 @@ const endpoints = {
 const health = await serveHealth(endpoints, options.healthAddress);
 const metricsServer = await serveMetrics(endpoints, options.metricsAddress);
 
-await Promise.all(awaited.map(({ synced }) => synced));
+await Promise.all(requiredCaches.map(({ synced }) => synced));
 log.info({ quorums: caches.quorums.list().length, members: caches.members.list().length }, 'caches synced');
 
 const lease = contendForLease({
@@ -232,10 +237,10 @@ lease.signal.addEventListener('abort', () => void stop('lease lost'));
 leading = true;
 
 const enqueue = (queue: Queue, key: string): void => {
-  const cluster = clusterBehind(queue, key, caches);
+  const cluster = clusterKeyForRequest(queue, key, caches);
   if (cluster === undefined || matchesGlob(cluster, options.clusters)) queues[queue].enqueue(key);
 };
-caches.snapshots.onChange((_, before, after) => countEndings(backupMetrics, before, after));
+caches.snapshots.onChange((_, before, after) => countCompletions(backupMetrics, before, after));
 secrets.onChange((cluster) => enqueue('clusters', cluster));
 enqueueOnChanges(caches, enqueue);
-void keepCounting({ kube, clock, log, metrics }, lease.signal);
+void runPolicyCounter({ kube, clock, log, metrics }, lease.signal);

@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 const CHECKS = 'deploy/argocd/resource_customizations';
 
 /** This operator's part of the `argocd-cm` ConfigMap. */
-export const argocdSettings = async (root: string): Promise<string> => {
+export const buildArgocdSettings = async (root: string): Promise<string> => {
   const data: Record<string, string> = {};
   const paths = await Array.fromAsync(glob('*/*/health.lua', { cwd: join(root, CHECKS) }));
   for (const path of paths.sort()) {

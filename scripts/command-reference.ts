@@ -16,11 +16,11 @@ const table = (heading: string, rows: readonly Row[]): string =>
 const flagRows = (parser: Parser): Row[] =>
   parser.options.map((option) => [code(option.flags), parser.createHelp().optionDescription(option)]);
 
-const section = ({ name, summary, argument, second, rest, options = [], more }: Command): string[] => {
+const section = ({ name, summary, argument, second, rest, options = [], helpFooter: more }: Command): string[] => {
   const positionals = [argument, second, rest].filter((one) => one !== undefined);
   const rows = [
-    ...positionals.map((one): Row => [code(one.name), one.what]),
-    ...options.map(({ flags, what }): Row => [code(flags), what]),
+    ...positionals.map((one): Row => [code(one.name), one.description]),
+    ...options.map(({ flags, description: what }): Row => [code(flags), what]),
   ];
   return [
     `## ${name}`,

@@ -5,7 +5,7 @@ type Unit = 'short' | 's' | 'bytes' | 'percentunit' | 'ops' | 'Bps';
 type Panel = {
   readonly title: string;
   /** What the panel shows, and which values indicate a problem. */
-  readonly about: string;
+  readonly description: string;
   readonly unit: Unit;
   /** Queries keyed by legend format, in which `{{pod}}` expands to the `pod` label. */
   readonly queries: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ type Dashboard = {
   readonly title: string;
   readonly panels: readonly Panel[];
   /** Dashboard variables, each a label whose values are taken from a metric. */
-  readonly choices: readonly { readonly label: string; readonly from: string }[];
+  readonly variables: readonly { readonly label: string; readonly from: string }[];
 };
 
 /** Falls back to zero only while the operator is running. Otherwise the count is unknown and the graph has a gap. */
@@ -31,17 +31,17 @@ const worstClusters = (ofMember: string): Panel['queries'] => ({
 const fleet: Dashboard = {
   uid: 'etcd-operator-fleet',
   title: 'etcd: all clusters',
-  choices: [],
+  variables: [],
   panels: [
     {
       title: 'Clusters by phase',
-      about: 'A cluster in phase QuorumLost cannot serve clients.',
+      description: 'A cluster in phase QuorumLost cannot serve clients.',
       unit: 'short',
       queries: { '{{phase}}': 'max by (phase) (etcd_operator_clusters)' },
     },
     {
       title: 'Unhealthy clusters',
-      about: 'Run kubectl etcd status -A to list them.',
+      description: 'Run kubectl etcd status -A to list them.',
       unit: 'short',
       queries: {
         'degraded: {{reason}}': clustersWith('Degraded'),
@@ -50,19 +50,19 @@ const fleet: Dashboard = {
     },
     {
       title: 'Members',
-      about: 'Fewer members are serving than desired during a change or after a member failure.',
+      description: 'Fewer members are serving than desired during a change or after a member failure.',
       unit: 'short',
       queries: { '{{are}}': 'max by (are) (etcd_operator_members)' },
     },
     {
       title: 'Highest database quota usage',
-      about: 'etcd rejects writes at 100% of its quota.',
+      description: 'etcd rejects writes at 100% of its quota.',
       unit: 'percentunit',
       queries: worstClusters('etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""} / etcd_server_quota_backend_bytes'),
     },
     {
       title: 'Slowest disks (p99)',
-      about: 'WAL fsync latency. 10 ms is good; 100 ms is too slow.',
+      description: 'WAL fsync latency. 10 ms is good; 100 ms is too slow.',
       unit: 's',
       queries: worstClusters(
         'histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))',
@@ -70,7 +70,7 @@ const fleet: Dashboard = {
     },
     {
       title: 'Backup schedules by state',
-      about: 'A schedule that has never produced a successful snapshot appears only here.',
+      description: 'A schedule that has never produced a successful snapshot appears only here.',
       unit: 'short',
       queries: {
         '{{reason}}': 'count by (reason) (max by (namespace, schedule, reason) (etcd_operator_backup_healthy))',
@@ -78,25 +78,25 @@ const fleet: Dashboard = {
     },
     {
       title: 'Finished operations per hour',
-      about: 'Members that were added, removed, replaced or restarted.',
+      description: 'Members that were added, removed, replaced or restarted.',
       unit: 'short',
       queries: { '{{kind}}, {{outcome}}': 'sum by (kind, outcome) (increase(etcd_operator_changes_total[1h]))' },
     },
     {
       title: 'Oldest operation in progress',
-      about: 'Investigate an operation that takes more than 30 minutes.',
+      description: 'Investigate an operation that takes more than 30 minutes.',
       unit: 's',
       queries: { age: 'max(etcd_operator_oldest_change_seconds)' },
     },
     {
       title: 'Leader changes per hour',
-      about: 'Frequent leader changes indicate slow disks or an unreliable network.',
+      description: 'Frequent leader changes indicate slow disks or an unreliable network.',
       unit: 'short',
       queries: worstClusters('increase(etcd_server_leader_changes_seen_total{etcd_cluster!=""}[1h])'),
     },
     {
       title: 'Age of the last successful snapshot',
-      about: "Resets with the schedule's next successful snapshot.",
+      description: "Resets with the schedule's next successful snapshot.",
       unit: 's',
       queries: {
         '{{namespace}}/{{schedule}}':
@@ -105,7 +105,7 @@ const fleet: Dashboard = {
     },
     {
       title: 'Time until certificate expiry',
-      about: 'cert-manager renews a certificate after two thirds of its lifetime.',
+      description: 'cert-manager renews a certificate after two thirds of its lifetime.',
       unit: 's',
       queries: {
         '{{namespace}}/{{secret}}':
@@ -114,25 +114,25 @@ const fleet: Dashboard = {
     },
     {
       title: 'Retained volumes',
-      about: 'Volumes of deleted clusters, which are kept for some days so that the clusters can be recovered.',
+      description: 'Volumes of deleted clusters, which are kept for some days so that the clusters can be recovered.',
       unit: 'bytes',
       queries: { size: 'max(etcd_operator_retained_volume_bytes)' },
     },
     {
       title: 'Work queue wait',
-      about: 'The longest time that a cluster has currently been waiting for a worker.',
+      description: 'The longest time that a cluster has currently been waiting for a worker.',
       unit: 's',
       queries: { 'behind {{behind}}': 'max by (behind) (etcd_operator_queue_oldest_seconds)' },
     },
     {
       title: 'Reconcile rate',
-      about: 'A reconcile handles one cluster and executes at most one step. Failed reconciles are retried.',
+      description: 'A reconcile handles one cluster and executes at most one step. Failed reconciles are retried.',
       unit: 'ops',
       queries: { '{{outcome}}': 'sum by (outcome) (rate(etcd_operator_passes_total[5m]))' },
     },
     {
       title: 'Operator memory',
-      about: 'Resident memory of the controller and the composition function.',
+      description: 'Resident memory of the controller and the composition function.',
       unit: 'bytes',
       queries: { '{{pod}}': 'process_resident_memory_bytes{job=~".*(etcd-operator|function-etcd).*"}' },
     },
@@ -144,20 +144,20 @@ const OF_CLUSTER = 'namespace=~"$namespace",etcd_cluster=~"$etcd_cluster"';
 const cluster: Dashboard = {
   uid: 'etcd-operator-cluster',
   title: 'etcd: one cluster',
-  choices: [
+  variables: [
     { label: 'namespace', from: 'etcd_server_has_leader{etcd_cluster!=""}' },
     { label: 'etcd_cluster', from: 'etcd_server_has_leader{namespace=~"$namespace"}' },
   ],
   panels: [
     {
       title: 'Leader',
-      about: 'The member with value 1 is the leader. Without a leader, the cluster accepts no writes.',
+      description: 'The member with value 1 is the leader. Without a leader, the cluster accepts no writes.',
       unit: 'short',
       queries: { '{{pod}}': `etcd_server_is_leader{${OF_CLUSTER}}` },
     },
     {
       title: 'Database quota usage',
-      about: 'etcd rejects writes at 100%.',
+      description: 'etcd rejects writes at 100%.',
       unit: 'percentunit',
       queries: {
         '{{pod}}': `etcd_mvcc_db_total_size_in_bytes{${OF_CLUSTER}} / etcd_server_quota_backend_bytes{${OF_CLUSTER}}`,
@@ -165,7 +165,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Database size, total and in use',
-      about: 'Defragmentation reclaims the difference.',
+      description: 'Defragmentation reclaims the difference.',
       unit: 'bytes',
       queries: {
         '{{pod}}, file': `etcd_mvcc_db_total_size_in_bytes{${OF_CLUSTER}}`,
@@ -174,7 +174,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'WAL fsync latency (p99)',
-      about: '10 ms is good; 100 ms is too slow.',
+      description: '10 ms is good; 100 ms is too slow.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{${OF_CLUSTER}}[5m])))`,
@@ -182,7 +182,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Backend commit latency (p99)',
-      about: 'More than 250 ms delays clients.',
+      description: 'More than 250 ms delays clients.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{${OF_CLUSTER}}[5m])))`,
@@ -190,7 +190,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Peer round-trip time (p99)',
-      about: 'Should stay well below the heartbeat interval of 100 ms.',
+      description: 'Should stay well below the heartbeat interval of 100 ms.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{${OF_CLUSTER}}[5m])))`,
@@ -198,7 +198,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Writes',
-      about: 'Raft proposals. Failed proposals usually indicate a lost leader.',
+      description: 'Raft proposals. Failed proposals usually indicate a lost leader.',
       unit: 'ops',
       queries: {
         committed: `max(rate(etcd_server_proposals_committed_total{${OF_CLUSTER}}[5m]))`,
@@ -207,7 +207,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Committed entries not yet applied',
-      about: 'A member that keeps lagging has a slow disk or too little CPU.',
+      description: 'A member that keeps lagging has a slow disk or too little CPU.',
       unit: 'short',
       queries: {
         '{{pod}}': `etcd_server_proposals_committed_total{${OF_CLUSTER}} - etcd_server_proposals_applied_total{${OF_CLUSTER}}`,
@@ -215,7 +215,7 @@ const cluster: Dashboard = {
     },
     {
       title: 'Client requests',
-      about: 'By gRPC method.',
+      description: 'By gRPC method.',
       unit: 'ops',
       queries: {
         '{{grpc_method}}': `sum by (grpc_method) (rate(grpc_server_handled_total{${OF_CLUSTER}}[5m])) > 0`,
@@ -223,19 +223,19 @@ const cluster: Dashboard = {
     },
     {
       title: 'Traffic to clients',
-      about: 'Grows with the number of watchers and the size of the watched values.',
+      description: 'Grows with the number of watchers and the size of the watched values.',
       unit: 'Bps',
       queries: { '{{pod}}': `rate(etcd_network_client_grpc_sent_bytes_total{${OF_CLUSTER}}[5m])` },
     },
     {
       title: 'Keys',
-      about: 'The number of keys, not counting old revisions.',
+      description: 'The number of keys, not counting old revisions.',
       unit: 'short',
       queries: { keys: `max(etcd_debugging_mvcc_keys_total{${OF_CLUSTER}})` },
     },
     {
       title: 'Memory',
-      about: 'Grows with the database size, the number of watchers and large requests.',
+      description: 'Grows with the database size, the number of watchers and large requests.',
       unit: 'bytes',
       queries: { '{{pod}}': `process_resident_memory_bytes{${OF_CLUSTER}}` },
     },
@@ -245,7 +245,7 @@ const cluster: Dashboard = {
 const SOURCE = { type: 'prometheus', uid: '$datasource' };
 const [COLUMNS, WIDTH, HEIGHT] = [3, 8, 8];
 
-const panelJson = ({ title, about, unit, queries }: Panel, index: number) => ({
+const panelJson = ({ title, description: about, unit, queries }: Panel, index: number) => ({
   id: index + 1,
   type: 'timeseries',
   title,
@@ -261,7 +261,7 @@ const panelJson = ({ title, about, unit, queries }: Panel, index: number) => ({
   })),
 });
 
-const dashboardJson = ({ uid, title, panels, choices }: Dashboard) => ({
+const dashboardJson = ({ uid, title, panels, variables: choices }: Dashboard) => ({
   uid,
   title,
   tags: ['etcd'],
@@ -286,7 +286,7 @@ const dashboardJson = ({ uid, title, panels, choices }: Dashboard) => ({
 });
 
 /** The dashboard files, keyed by repository path. */
-export const dashboards = (): Map<string, string> =>
+export const buildDashboards = (): Map<string, string> =>
   new Map(
     [fleet, cluster].map((dashboard) => [
       `deploy/monitoring/dashboards/${dashboard.uid.replace('etcd-operator-', '')}.json`,

@@ -6,42 +6,42 @@ import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import { admissionPolicies } from '../functions/policy/admission.ts';
 import { apiReference } from './api-reference.ts';
-import { argocdSettings } from './argocd-settings.ts';
+import { buildArgocdSettings } from './argocd-settings.ts';
 import { commandReference } from './command-reference.ts';
 import { conditionsReference } from './conditions-reference.ts';
-import { dashboards } from './dashboards.ts';
+import { buildDashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
-import { prometheusRule } from './prometheus-rule.ts';
+import { buildPrometheusRule } from './prometheus-rule.ts';
 import { redirects } from './redirects.ts';
-import { definitions, kindsOf } from './schema.ts';
-import { typesOf } from './schema-types.ts';
+import { definitions, parseKinds } from './schema.ts';
+import { generateTypes } from './schema-types.ts';
 import { withStores } from './store-schema.ts';
 
 const POLICY = 'runtime/crds/etcdpolicy.yaml';
 
 /** The expected content of every definition and generated file, keyed by its path in the repository. */
-export const generated = async (root: string): Promise<Map<string, string>> => {
+export const renderGeneratedFiles = async (root: string): Promise<Map<string, string>> => {
   const files = await definitions(root);
   for (const [path, text] of files) files.set(path, withFlagRules(path, withOptions(path, withStores(text))));
-  const etcdCluster = kindsOf(files).find(({ kind }) => kind === 'EtcdCluster');
+  const etcdCluster = parseKinds(files).find(({ kind }) => kind === 'EtcdCluster');
   const policy = files.get(POLICY);
   if (etcdCluster?.schema.properties?.spec === undefined || policy === undefined)
     throw new Error('EtcdCluster or EtcdPolicy has no definition');
   files.set(POLICY, withDefaults(policy, etcdCluster.schema.properties.spec));
-  const all = kindsOf(files);
-  for (const kind of all) files.set(`api/generated/${kind.kind.toLowerCase()}.gen.ts`, await typesOf(kind));
+  const all = parseKinds(files);
+  for (const kind of all) files.set(`api/generated/${kind.kind.toLowerCase()}.gen.ts`, await generateTypes(kind));
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
-  files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
-  files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));
-  for (const [path, text] of [...dashboards(), ...apiReference(all), conditionsReference(), ...redirects()])
+  files.set('deploy/argocd/argocd-cm.yaml', await buildArgocdSettings(root));
+  files.set('deploy/monitoring/prometheusrule.yaml', await buildPrometheusRule(root));
+  for (const [path, text] of [...buildDashboards(), ...apiReference(all), conditionsReference(), ...redirects()])
     files.set(path, text);
   files.set('docs/reference/commands.md', commandReference());
   return files;
 };
 
 /** The paths of the files that are missing from the repository or differ from their expected content. */
-export const outOfStep = async (root: string, files: Map<string, string>): Promise<string[]> => {
+export const findOutdatedFiles = async (root: string, files: Map<string, string>): Promise<string[]> => {
   const stale: string[] = [];
   for (const [path, text] of files) {
     const present = await readFile(join(root, path), 'utf8').catch(() => undefined);
@@ -59,8 +59,8 @@ export const generate = async (args: readonly string[], output: Pick<Console, 'l
   });
   const root = positionals[0] ?? join(import.meta.dirname, '..');
   try {
-    const files = await generated(root);
-    const stale = await outOfStep(root, files);
+    const files = await renderGeneratedFiles(root);
+    const stale = await findOutdatedFiles(root, files);
     if (stale.length === 0) return 0;
     if (values.check) throw new Error(`generated files are out of date: ${stale.join(', ')}; run npm run generate`);
     for (const path of stale) {

@@ -11,12 +11,12 @@ const root = join(import.meta.dirname, '..');
 describe('import rules', () => {
   const members = 'runtime/core/bootstrap/rules.ts';
   it('allow imports from the same layer and from lower layers', () => {
-    const down = [`import { named } from '../cluster/rule.ts';`, `import { allPods } from './standing.ts';`];
+    const down = [`import { named } from '../cluster/rule.ts';`, `import { allPods } from './foreign-members.ts';`];
     assert.deepEqual(wrongImports(members, down.join('\n')), []);
   });
   it('reject imports from a higher layer, even of a type', () => {
-    assert.deepEqual(wrongImports(members, `import type {\n  Consent,\n} from '../quorum-loss/consent.ts';`), [
-      `${members} imports runtime/core/quorum-loss/consent.ts, which is above it in LAYERS: move the shared code down to bootstrap`,
+    assert.deepEqual(wrongImports(members, `import type {\n  Consent,\n} from '../quorum-loss/confirmation.ts';`), [
+      `${members} imports runtime/core/quorum-loss/confirmation.ts, which is above it in LAYERS: move the shared code down to bootstrap`,
     ]);
     for (const source of [
       `import { observe } from '../../controllers/observe/observe.ts';`,
@@ -115,7 +115,7 @@ describe('the linter', () => {
     'a side-effect import': [`import 'pino';`, 'lint/style/noRestrictedImports'],
     'a package by dynamic import': [`export const etcd = await import('etcd3');`, 'lint/style/noRestrictedImports'],
     'an adapter': [`export * from '../adapters/system-clock.ts';`, 'lint/style/noRestrictedImports'],
-    'the function server': [`export * from '../server/wire.ts';`, 'lint/style/noRestrictedImports'],
+    'the function server': [`export * from '../server/listener.ts';`, 'lint/style/noRestrictedImports'],
     'the environment': ['export const debug = process.env.DEBUG;', 'lint/style/noRestrictedGlobals'],
     'the network': [`export const answer = await fetch('http://x');`, 'lint/style/noRestrictedGlobals'],
     output: ['console.log(1);', 'lint/style/noRestrictedGlobals'],

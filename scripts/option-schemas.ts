@@ -8,7 +8,7 @@ const LINE_WIDTH = 120;
 
 const SCHEMAS = Object.fromEntries(Object.entries(ETCD_OPTIONS).map(([option, { schema }]) => [option, schema]));
 
-const textAt = (column: number, value: unknown): string => {
+const toIndentedYaml = (column: number, value: unknown): string => {
   const schemas = new Document(value);
   visit(schemas, {
     Scalar: (_, node) => {
@@ -20,9 +20,9 @@ const textAt = (column: number, value: unknown): string => {
 };
 
 /** Replaces the YAML node in this range, which must start on its own line, with the value. */
-const replaced = (definition: string, [start, end]: Range, value: unknown): string => {
+const replaceRange = (definition: string, [start, end]: Range, value: unknown): string => {
   const column = start - definition.lastIndexOf('\n', start) - 1;
-  return `${definition.slice(0, start)}${textAt(column, value)}\n${definition.slice(end)}`;
+  return `${definition.slice(0, start)}${toIndentedYaml(column, value)}\n${definition.slice(end)}`;
 };
 
 /**
@@ -33,9 +33,10 @@ export const withOptions = (path: string, definition: string): string => {
   if (!DEFINITIONS.includes(path)) return definition;
   const options = parseDocument(definition).getIn([...SPEC, 'properties', 'options', 'properties'], true);
   if (!(options instanceof YAMLMap) || !options.range) throw new Error(`${path}: spec.options has no properties`);
-  const strays = options.items.map(({ key }) => String(key)).filter((option) => !(option in ETCD_OPTIONS));
-  if (strays.length > 0) throw new Error(strays.map((option) => strayOption(path, option)).join('\n'));
-  return replaced(definition, options.range, SCHEMAS);
+  const unknownOptions = options.items.map(({ key }) => String(key)).filter((option) => !(option in ETCD_OPTIONS));
+  if (unknownOptions.length > 0)
+    throw new Error(unknownOptions.map((option) => unknownOptionMessage(path, option)).join('\n'));
+  return replaceRange(definition, options.range, SCHEMAS);
 };
 
 const allowedValue = ({ key, schema }: EtcdOption): string => {
@@ -73,10 +74,10 @@ export const withFlagRules = (path: string, definition: string): string => {
   if (path !== 'xrds/etcdcluster.yaml') return definition;
   const rules = parseDocument(definition).getIn([...SPEC, 'properties', 'extraArgs', 'x-kubernetes-validations'], true);
   if (!isCollection(rules) || !rules.range) throw new Error(`${path}: spec.extraArgs has no x-kubernetes-validations`);
-  return replaced(definition, rules.range, flagRules());
+  return replaceRange(definition, rules.range, flagRules());
 };
 
-const strayOption = (path: string, option: string): string => {
+const unknownOptionMessage = (path: string, option: string): string => {
   const others = DEFINITIONS.filter((definition) => definition !== path).join(', ');
   return [
     `${path}: spec.options.${option} would never reach etcd, because it is missing from api/etcd-options.ts.`,

@@ -6,9 +6,9 @@ import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../api/names.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
 import { decodeText, parseDocuments } from './kubectl-yaml.ts';
-import { definitions, type Kind, kindsOf, type Schema } from './schema.ts';
+import { definitions, type Kind, parseKinds, type Schema } from './schema.ts';
 
-type Written = {
+type RawObject = {
   readonly apiVersion?: unknown;
   readonly kind?: unknown;
   readonly metadata?: { name?: string; namespace?: string; labels?: Record<string, string> } | null;
@@ -17,43 +17,43 @@ type Written = {
 };
 
 /** An object to evaluate against the policies. */
-export type Judged = {
+export type Manifest = {
   readonly kind: Exclude<LimitedKind, 'Scale'>;
   readonly name: string;
   readonly namespace: string;
   readonly spec: object;
   readonly file: string;
   /** Schema validation errors, for which the API server would reject the object regardless of policies. */
-  readonly mistakes: readonly string[];
+  readonly errors: readonly string[];
 };
 
 export type Files = {
-  readonly judged: readonly Judged[];
+  readonly manifests: readonly Manifest[];
   readonly policies: readonly EtcdPolicy[];
   /** Objects in the operator's API group with an unknown kind, such as a misspelled EtcdCluster or EtcdPolicy. */
-  readonly unknown: readonly Judged[];
+  readonly unknown: readonly Manifest[];
   /** The labels of each namespace that has a Namespace object. */
   readonly namespaces: ReadonlyMap<string, Record<string, string>>;
   /** Errors for invalid YAML files that may contain the operator's objects, and for invalid Namespace labels. */
   readonly unreadable: readonly string[];
   /** Validation errors in the policies. */
-  readonly wrongPolicies: readonly string[];
+  readonly policyErrors: readonly string[];
 };
 
-const JUDGED: readonly unknown[] = ['EtcdCluster', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'];
+const EVALUATED_KINDS: readonly unknown[] = ['EtcdCluster', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'];
 
 /** Reads all YAML and JSON files in a directory, recursively. Throws if the directory cannot be read. */
-export const readFiles = async (folder: string, check: Check): Promise<Files> => {
-  const judged: Judged[] = [];
-  const unknown: Judged[] = [];
+export const readFiles = async (directory: string, check: Validator): Promise<Files> => {
+  const manifests: Manifest[] = [];
+  const unknown: Manifest[] = [];
   const policies = new Map<string, EtcdPolicy>();
   const namespaces = new Map<string, Record<string, string>>();
   const unreadable: string[] = [];
-  const wrongPolicies: string[] = [];
-  const names = (await readdir(folder, { recursive: true })).filter((name) => /\.(ya?ml|json)$/i.test(name)).sort();
-  for (const file of names.map((name) => join(folder, name))) {
+  const policyErrors: string[] = [];
+  const names = (await readdir(directory, { recursive: true })).filter((name) => /\.(ya?ml|json)$/i.test(name)).sort();
+  for (const file of names.map((name) => join(directory, name))) {
     if ((await stat(file)).isDirectory()) continue;
-    const { objects, problem } = documentsOf(decodeText(await readFile(file)));
+    const { objects, problem } = parseObjects(decodeText(await readFile(file)));
     if (problem !== undefined) unreadable.push(`${file}: ${problem}`);
     for (const object of objects) {
       const { kind } = object;
@@ -62,37 +62,37 @@ export const readFiles = async (folder: string, check: Check): Promise<Files> =>
       if (kind === 'Namespace' && object.apiVersion === 'v1') {
         const labels = object.metadata?.labels ?? {};
         namespaces.set(name, labels);
-        unreadable.push(...labelMistakes(labels).map((mistake) => `${file}: Namespace ${name}: ${mistake}`));
+        unreadable.push(...labelErrors(labels).map((error) => `${file}: Namespace ${name}: ${error}`));
       }
       if (String(object.apiVersion).split('/')[0] !== GROUP) continue;
       if (kind === 'EtcdPolicy') {
         const found = check(kind, object);
         if (policies.has(name)) found.push('another policy has the same name; keep only one of them');
-        wrongPolicies.push(...found.map((mistake) => `${file}: EtcdPolicy ${name}: ${mistake}`));
+        policyErrors.push(...found.map((error) => `${file}: EtcdPolicy ${name}: ${error}`));
         policies.set(name, object as EtcdPolicy);
         continue;
       }
-      const isJudged = JUDGED.includes(kind);
-      if (!isJudged && check.hasKind(kind)) continue;
+      const isEvaluated = EVALUATED_KINDS.includes(kind);
+      if (!isEvaluated && check.hasKind(kind)) continue;
       dropNulls(object.spec);
-      const mistakes = isJudged ? check(String(kind), object) : [`${GROUP} has no kind ${quoted(kind ?? '')}`];
-      const found: Judged = {
-        kind: String(kind) as Judged['kind'],
+      const errors = isEvaluated ? check(String(kind), object) : [`${GROUP} has no kind ${quoted(kind ?? '')}`];
+      const found: Manifest = {
+        kind: String(kind) as Manifest['kind'],
         name,
         namespace,
         spec: object.spec ?? {},
         file,
-        mistakes,
+        errors,
       };
-      judged.push(found);
-      if (!isJudged) unknown.push(found);
+      manifests.push(found);
+      if (!isEvaluated) unknown.push(found);
     }
   }
-  return { judged, unknown, policies: [...policies.values()], namespaces, unreadable, wrongPolicies };
+  return { manifests, unknown, policies: [...policies.values()], namespaces, unreadable, policyErrors };
 };
 
 /** An unquoted `yes` or `1` would match no selector, so the namespace would bypass its policies. */
-const labelMistakes = (labels: object): string[] =>
+const labelErrors = (labels: object): string[] =>
   Object.entries(labels)
     .filter(([, value]) => typeof value !== 'string' && value !== null)
     .map(([key]) => `the value of label ${quoted(key)} must be a string; put it in quotes`);
@@ -107,7 +107,7 @@ const dropNulls = (value: unknown): void => {
 };
 
 /** Parses the objects in a file. */
-const documentsOf = (text: string): { readonly objects: readonly Written[]; readonly problem?: string } => {
+const parseObjects = (text: string): { readonly objects: readonly RawObject[]; readonly problem?: string } => {
   const isOurs = text.includes(GROUP);
   if (!isOurs && !text.includes('Namespace')) return { objects: [] };
   try {
@@ -124,25 +124,25 @@ const documentsOf = (text: string): { readonly objects: readonly Written[]; read
  * Like kubectl, treats any object with `items` as a list, such as `List` from `kubectl get` or `EtcdClusterList` from
  * the API server.
  */
-const flattenLists = (document: unknown): Written[] => {
+const flattenLists = (document: unknown): RawObject[] => {
   if (Array.isArray(document)) return document.flatMap(flattenLists);
   if (typeof document !== 'object' || document === null) return [];
-  const { items } = document as Written;
+  const { items } = document as RawObject;
   return Array.isArray(items) ? flattenLists(items) : [document];
 };
 
 /** Applies the schema's defaults to an object in place, and returns its validation errors. */
-export type Check = ((kind: string, object: object) => string[]) & {
+export type Validator = ((kind: string, object: object) => string[]) & {
   /** Whether the operator's API group has this kind. */
   hasKind(kind: unknown): boolean;
 };
 
 /** Validates against the CRD and XRD schemas. Their CEL rules are skipped, since only the API server can run them. */
-export const createCheck = async (root: string): Promise<Check> => {
+export const createValidator = async (root: string): Promise<Validator> => {
   const texts = [...(await definitions(root))];
   /** Parses only this kind's definition, since parsing all of them takes a second. */
   const definitionOf = (kind: string): Kind | undefined =>
-    kindsOf(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
+    parseKinds(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
   const schemaOf = (kind: string): Schema => definitionOf(kind)?.schema.properties?.spec ?? {};
   const known = new Set<unknown>();
   const hasKind = (kind: unknown): boolean => {
@@ -154,10 +154,10 @@ export const createCheck = async (root: string): Promise<Check> => {
   const check = (kind: string, object: object): string[] => {
     const validate = compiled.get(kind) ?? ajv.compile(objectSchema(schemaOf(kind)));
     compiled.set(kind, validate);
-    const { spec } = object as Written;
+    const { spec } = object as RawObject;
     // Crossplane manages this field and adds it to the schema, so it appears in manifests exported with kubectl.
     if (spec !== undefined && spec !== null) delete spec.crossplane;
-    return validate(object) ? [] : (validate.errors ?? []).map(mistakeOf);
+    return validate(object) ? [] : (validate.errors ?? []).map(formatSchemaError);
   };
   return Object.assign(check, { hasKind });
 };
@@ -189,7 +189,7 @@ const strict = (schema: Schema): object => {
   };
 };
 
-const mistakeOf = ({ instancePath, keyword, params, message = '' }: ErrorObject): string => {
+const formatSchemaError = ({ instancePath, keyword, params, message = '' }: ErrorObject): string => {
   const path = instancePath.slice(1).replaceAll('/', '.');
   const inside = (field: string): string => (path === '' ? field : `${path}.${field}`);
   if (keyword === 'additionalProperties') return `${inside(params.additionalProperty)} is an unknown field`;

@@ -72,8 +72,8 @@ test('snapshots are checked against the limits of the policies that match their 
   ];
   const spec = { clusterRef: { name: 'demo' }, destination: { s3: { endpoint: 'https://s3.example', bucket: 'b' } } };
   const { refused, audited } = previewObject('EtcdSnapshot', { ...clusterWith(), spec }, policies);
-  const said = 'S3 identity Node (allowed: Secret)';
-  assert.deepEqual([refused, audited.refused], [{ free: said }, { try: said }]);
+  const violation = 'S3 identity Node (allowed: Secret)';
+  assert.deepEqual([refused, audited.refused], [{ free: violation }, { try: violation }]);
 });
 
 describe('a running cluster', () => {

@@ -4,15 +4,15 @@ import { equalJson } from '../api/equal-json.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../api/generated/etcdquorum.gen.ts';
-import { restartPart } from '../api/restart-part.ts';
+import { restartRelevantSpec } from '../api/restart-part.ts';
+import { QUORUM_KEY } from '../functions/composing/cluster-state.ts';
 import type { Struct } from '../functions/composing/exchange.ts';
-import { QUORUM_KEY } from '../functions/composing/settling.ts';
-import { decide, differences } from '../functions/policy/decide.ts';
-import type { Gift } from '../functions/policy/effective.ts';
-import { judge } from '../functions/policy/judge.ts';
+import { changedFields, evaluatePolicies } from '../functions/policy/decide.ts';
+import type { PolicyContribution } from '../functions/policy/effective.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
-import { isFor } from '../functions/policy/match.ts';
-import { type ClaimInNamespace, type Rendered, render } from '../functions/policy/pipeline.ts';
+import { matchesNamespace } from '../functions/policy/match.ts';
+import { type ClusterInNamespace, type Rendered, render } from '../functions/policy/pipeline.ts';
+import { findViolations } from '../functions/policy/violations.ts';
 
 /** Messages keyed by policy name. */
 type ByPolicy = { readonly [policy: string]: string };
@@ -28,21 +28,21 @@ export type Preview = {
   readonly broken: readonly string[];
 };
 
-export const NOTHING: Preview = { given: {}, refused: {}, audited: { refused: {}, given: {} }, broken: [] };
+export const EMPTY_PREVIEW: Preview = { given: {}, refused: {}, audited: { refused: {}, given: {} }, broken: [] };
 
-const namesOf = (policies: readonly EtcdPolicy[], mode: EtcdPolicy['spec']['mode']): readonly string[] =>
+const policyNames = (policies: readonly EtcdPolicy[], mode: EtcdPolicy['spec']['mode']): readonly string[] =>
   policies.filter(({ spec }) => spec.mode === mode).map(({ metadata }) => metadata.name ?? '');
 
-const only = (said: ByPolicy, names: readonly string[]): ByPolicy =>
-  Object.fromEntries(Object.entries(said).filter(([name]) => names.includes(name)));
+const pickPolicies = (messages: ByPolicy, names: readonly string[]): ByPolicy =>
+  Object.fromEntries(Object.entries(messages).filter(([name]) => names.includes(name)));
 
 /** What policies would set on a new cluster, and what they would reject in its spec. */
 export const previewCluster = (
   steps: readonly Struct[],
-  etcdCluster: ClaimInNamespace,
+  etcdCluster: ClusterInNamespace,
   policies: readonly EtcdPolicy[],
 ): Preview => {
-  const { status } = decide({
+  const { status } = evaluatePolicies({
     claim: etcdCluster.spec,
     namespace: etcdCluster.namespace,
     namespaceLabels: etcdCluster.namespaceLabels,
@@ -55,9 +55,9 @@ export const previewCluster = (
   const broken = brokenPatches(steps, etcdCluster, policies);
   return {
     given,
-    refused: only(violations, namesOf(policies, 'Enforce')),
+    refused: pickPolicies(violations, policyNames(policies, 'Enforce')),
     audited: {
-      refused: only(violations, namesOf(policies, 'Audit')),
+      refused: pickPolicies(violations, policyNames(policies, 'Audit')),
       // If a patch fails, the result has the error instead of the fields.
       given: Object.fromEntries(Object.entries(audited).filter(([, text]) => !broken.includes(text))),
     },
@@ -70,7 +70,7 @@ const withoutLimits = ({ spec: { limits: _, ...spec }, ...policy }: EtcdPolicy):
 
 const brokenPatches = (
   steps: readonly Struct[],
-  etcdCluster: ClaimInNamespace,
+  etcdCluster: ClusterInNamespace,
   policies: readonly EtcdPolicy[],
 ): readonly string[] => {
   const { problems } = render(steps, etcdCluster, policies.map(withoutLimits));
@@ -86,20 +86,20 @@ const brokenPatches = (
 /** The violations of a new object of any other kind. Defaults and patches do not apply to these kinds. */
 export const previewObject = (
   kind: LimitedKind,
-  { namespace, namespaceLabels, spec }: Omit<ClaimInNamespace, 'spec'> & { readonly spec: object },
+  { namespace, namespaceLabels, spec }: Omit<ClusterInNamespace, 'spec'> & { readonly spec: object },
   policies: readonly EtcdPolicy[],
 ): Preview => {
   const refused = (mode: EtcdPolicy['spec']['mode']): ByPolicy =>
     Object.fromEntries(
       policies
-        .filter((policy) => policy.spec.mode === mode && isFor(policy, namespaceLabels))
+        .filter((policy) => policy.spec.mode === mode && matchesNamespace(policy, namespaceLabels))
         .map(({ metadata, spec: { limits = {} } }) => [
           metadata.name ?? '',
-          judge(limits, kind, { now: spec, was: {}, namespace }).join('; '),
+          findViolations(limits, kind, { now: spec, was: {}, namespace }).join('; '),
         ])
-        .filter(([, said]) => said !== ''),
+        .filter(([, messages]) => messages !== ''),
     );
-  return { ...NOTHING, refused: refused('Enforce'), audited: { refused: refused('Audit'), given: {} } };
+  return { ...EMPTY_PREVIEW, refused: refused('Enforce'), audited: { refused: refused('Audit'), given: {} } };
 };
 
 export type Change = {
@@ -119,27 +119,27 @@ export type Rollout = {
 /** What the new policies change in a running cluster that has all the defaults and patches of the `was` policies. */
 export const previewRollout = (
   steps: readonly Struct[],
-  etcdCluster: ClaimInNamespace,
+  etcdCluster: ClusterInNamespace,
   was: readonly EtcdPolicy[],
   policies: readonly EtcdPolicy[],
 ): Rollout => {
-  const runs = render(steps, etcdCluster, was.map(withoutLimits));
+  const current = render(steps, etcdCluster, was.map(withoutLimits));
   const next = policies.map(withoutLimits);
-  const now = render(steps, etcdCluster, next, running(runs, etcdCluster));
+  const now = render(steps, etcdCluster, next, running(current, etcdCluster));
   const edited = render(
     steps,
     etcdCluster,
     next,
     running(now, { ...etcdCluster, spec: { ...etcdCluster.spec, ...EDITED } }),
   );
-  return { atOnce: changeOf(runs, now), nextEdit: changeOf(now, edited) };
+  return { atOnce: diffRendered(current, now), nextEdit: diffRendered(now, edited) };
 };
 
 /** Simulates an edit by making the accepted spec differ from the current one. No step reads this field. */
 const EDITED = { edited: true };
 
 /** The objects of a bootstrapped cluster whose last accepted spec is that of `accepted`. */
-const running = ({ objects }: Rendered, accepted: ClaimInNamespace): Rendered['objects'] => {
+const running = ({ objects }: Rendered, accepted: ClusterInNamespace): Rendered['objects'] => {
   const quorum = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (quorum === undefined) return objects;
   const policy = { given: quorum.spec.policy?.given ?? [], claim: accepted.spec };
@@ -147,25 +147,29 @@ const running = ({ objects }: Rendered, accepted: ClaimInNamespace): Rendered['o
   return { ...objects, [QUORUM_KEY]: { ...quorum, spec: { ...quorum.spec, policy }, status } };
 };
 
-const changeOf = (before: Rendered, after: Rendered): Change | undefined => {
+const diffRendered = (before: Rendered, after: Rendered): Change | undefined => {
   // If a patch in the previous policies is broken, the cluster's current state is unknown.
   if (before.spec === undefined || after.spec === undefined) return undefined;
   const fields = [
-    ...differences(before.spec, after.spec, ''),
+    ...changedFields(before.spec, after.spec, ''),
     ...(equalJson(patchesOf(before), patchesOf(after)) ? [] : ['patches']),
   ];
   if (fields.length === 0) return undefined;
-  const restarts = Object.entries(after.objects).filter(([key, object]) => restarted(before.objects[key], object));
+  const restarts = Object.entries(after.objects).filter(([key, object]) => needsRestart(before.objects[key], object));
   return { fields, restarts: restarts.length };
 };
 
 const patchesOf = ({ objects }: Rendered): unknown => {
-  const given = ((objects[QUORUM_KEY] as EtcdQuorum | undefined)?.spec.policy?.given ?? []) as Gift[];
+  const given = ((objects[QUORUM_KEY] as EtcdQuorum | undefined)?.spec.policy?.given ?? []) as PolicyContribution[];
   return given.flatMap(({ patches = [] }) => patches.filter(({ target }) => target !== 'EtcdCluster'));
 };
 
 /** The controller uses the same comparison; see docs/design/rollouts.md#detecting-changes. */
-const restarted = (before: object | undefined, after: object): boolean => {
+const needsRestart = (before: object | undefined, after: object): boolean => {
   const [was, now] = [before, after] as [EtcdMember | undefined, EtcdMember];
-  return was !== undefined && now.kind === 'EtcdMember' && !equalJson(restartPart(was.spec), restartPart(now.spec));
+  return (
+    was !== undefined &&
+    now.kind === 'EtcdMember' &&
+    !equalJson(restartRelevantSpec(was.spec), restartRelevantSpec(now.spec))
+  );
 };

@@ -28,7 +28,7 @@ export type Report = {
   readonly summary: Summary;
 };
 
-export const summaryOf = (lines: readonly Line[], policies: number): Summary => {
+export const summarize = (lines: readonly Line[], policies: number): Summary => {
   const count = (is: (line: Line) => boolean): number => lines.filter(is).length;
   return {
     objects: lines.length,
@@ -41,52 +41,53 @@ export const summaryOf = (lines: readonly Line[], policies: number): Summary => 
   };
 };
 
-export const textOf = ({ objects, namespacesWithoutLabels, summary }: Report): string => {
+export const formatReport = ({ objects, namespacesWithoutLabels, summary }: Report): string => {
   const { policies, refused, broken, changeAtOnce, changeWithNextEdit, restarts } = summary;
   const changing = (count: number, when: string): string[] =>
     count === 0 ? [] : [`${count} ${count === 1 ? 'changes' : 'change'} ${when}`];
   const counts = [
-    `${counted(summary.objects, 'object')}, ${counted(policies, 'policy', 'policies')}: ${refused} refused, ${broken} broken`,
-    ...changing(changeAtOnce, `immediately (${restarting(restarts)})`),
+    `${pluralize(summary.objects, 'object')}, ${pluralize(policies, 'policy', 'policies')}: ${refused} refused, ${broken} broken`,
+    ...changing(changeAtOnce, `immediately (${formatRestarts(restarts)})`),
     ...changing(changeWithNextEdit, 'with the next edit'),
   ];
   const unknown = namespacesWithoutLabels.join(', ');
   const note = unknown === '' ? '' : `No Namespace object found, treated as unlabeled: ${unknown}\n`;
-  return `${objects.map(blockOf).join('')}${note}${counts.join('; ')}\n`;
+  return `${objects.map(formatObject).join('')}${note}${counts.join('; ')}\n`;
 };
 
-const counted = (count: number, one: string, several = `${one}s`): string => `${count} ${count === 1 ? one : several}`;
+const pluralize = (count: number, one: string, several = `${one}s`): string =>
+  `${count} ${count === 1 ? one : several}`;
 
-const restarting = (members: number): string =>
-  members === 0 ? 'no member restarts' : `${counted(members, 'member')} ${members === 1 ? 'restarts' : 'restart'}`;
+const formatRestarts = (members: number): string =>
+  members === 0 ? 'no member restarts' : `${pluralize(members, 'member')} ${members === 1 ? 'restarts' : 'restart'}`;
 
 /** The report for one object. Empty if the policies do not affect it. */
-const blockOf = (line: Line): string => {
-  const said = [
+const formatObject = (line: Line): string => {
+  const messages = [
     ...perPolicy('refused by', line.refused),
     ...line.broken.map((problem) => `broken: ${problem}`),
-    ...givenBy(line.given),
+    ...formatGiven(line.given),
     ...perPolicy('if enforced, refused by', line.audited.refused),
     ...perPolicy('if enforced, set by', line.audited.given),
-    ...changeOf('changes immediately', line.atOnce),
-    ...changeOf('changes with the next edit', line.nextEdit),
+    ...formatChange('changes immediately', line.atOnce),
+    ...formatChange('changes with the next edit', line.nextEdit),
   ];
   const kind = line.kind === 'EtcdCluster' ? '' : ` (${line.kind})`;
-  return said.length === 0
+  return messages.length === 0
     ? ''
-    : `${line.namespace}/${line.name}${kind}\n${said.map((each) => `  ${each}\n`).join('')}`;
+    : `${line.namespace}/${line.name}${kind}\n${messages.map((each) => `  ${each}\n`).join('')}`;
 };
 
-const perPolicy = (what: string, said: { readonly [policy: string]: string }): string[] =>
-  Object.entries(said).map(([policy, text]) => `${what} ${policy}: ${text}`);
+const perPolicy = (what: string, messages: { readonly [policy: string]: string }): string[] =>
+  Object.entries(messages).map(([policy, text]) => `${what} ${policy}: ${text}`);
 
-const givenBy = (given: Preview['given']): string[] => {
+const formatGiven = (given: Preview['given']): string[] => {
   const fields = Object.groupBy(Object.keys(given), (field) => given[field] ?? '');
   return Object.entries(fields).map(([policy, names = []]) => `set by ${policy}: ${names.join(', ')}`);
 };
 
-const changeOf = (when: string, change: Change | undefined): string[] => {
+const formatChange = (when: string, change: Change | undefined): string[] => {
   if (change === undefined) return [];
   const { fields, restarts } = change;
-  return [`${when}: ${fields.join(', ')} (${restarting(restarts)})`];
+  return [`${when}: ${fields.join(', ')} (${formatRestarts(restarts)})`];
 };

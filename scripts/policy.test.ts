@@ -5,81 +5,89 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
-import { createCheck, readFiles } from './policy-files.ts';
+import { createValidator, readFiles } from './policy-files.ts';
 import type { Report } from './policy-report.ts';
 
 const root = join(import.meta.dirname, '..');
 
-const ours = (kind: string, name: string, spec: string, namespace = 'shop'): string =>
+const manifest = (kind: string, name: string, spec: string, namespace = 'shop'): string =>
   `apiVersion: etcd-operator.cozystack.io/v1alpha2\nkind: ${kind}\nmetadata: {name: ${name}, namespace: ${namespace}}\nspec: ${spec}\n`;
 
 const memory = (amount: string): string => `defaults: {resources: {limits: {memory: ${amount}}}}`;
 
-const asJson = (name: string): string => JSON.stringify(parse(ours('EtcdCluster', name, '{version: 3.6.16}')));
+const asJson = (name: string): string => JSON.stringify(parse(manifest('EtcdCluster', name, '{version: 3.6.16}')));
 
 const FILES = {
   'formats/namespace.yaml':
     'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, annotations: &plan {plan: free}, labels: {<<: *plan}}',
   'formats/a.json': asJson('json'),
   'formats/b.json': `${asJson('stream-1')}\n${asJson('stream-2')}`,
-  'formats/c.yaml': Buffer.from(`\ufeff${ours('EtcdCluster', 'utf16', '{version: 3.6.16}')}`, 'utf16le'),
+  'formats/c.yaml': Buffer.from(`\ufeff${manifest('EtcdCluster', 'utf16', '{version: 3.6.16}')}`, 'utf16le'),
   'formats/d.json': `{"apiVersion": "etcd-operator.cozystack.io/v1alpha2", "kind": "EtcdClusterList", "items": [${asJson('listed')}]}`,
-  'formats/e.yaml/inner.yaml': ours(
+  'formats/e.yaml/inner.yaml': manifest(
     'EtcdCluster',
     'yaml-1-1',
     '{<<: {version: 3.6.16}, tolerations: , defragmentation: {schedule: "0 3 * * *", suspend: yes}}',
   ),
   'mistyped/a.yaml': [
-    ours('Etcdcluster', 'kind', '{version: 3.6.16}'),
-    ours('EtcdCluster', 'version', '{version: 3.6.16}').replace('/v1alpha2', ''),
-    ours('EtcdDefrag', 'not-limited', '{clusterRef: {name: demo}}'),
+    manifest('Etcdcluster', 'kind', '{version: 3.6.16}'),
+    manifest('EtcdCluster', 'version', '{version: 3.6.16}').replace('/v1alpha2', ''),
+    manifest('EtcdDefrag', 'not-limited', '{clusterRef: {name: demo}}'),
     'apiVersion: etcd-operator.cozystack.io/v1alpha2\nkind: EtcdCluster\nmetadata:\nspec: {version: 3.6.16}\n',
   ].join('---\n'),
-  'mistyped-policy/a.yaml': `${ours('EtcdPolicy', 'any', '{mode: Enforce}')}---\n${ours('ETCDPolicy', 'strict', '{mode: Enforce}')}`,
+  'mistyped-policy/a.yaml': `${manifest('EtcdPolicy', 'any', '{mode: Enforce}')}---\n${manifest('ETCDPolicy', 'strict', '{mode: Enforce}')}`,
   'empty/all.yaml': '',
   'boolean-label/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {paid: yes}}',
-  'no-anchor/a.yaml': ours('EtcdCluster', 'demo', '*spec'),
+  'no-anchor/a.yaml': manifest('EtcdCluster', 'demo', '*spec'),
   'claims/shop/all.yaml': [
     'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {plan: free}}\n',
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: etcd-operator.cozystack.io}\n',
-    ours('EtcdCluster', 'demo', '{version: 3.6.16}'),
-    ours('EtcdSnapshot', 'once', '{clusterRef: {name: demo}, destination: {s3: {endpoint: https://s3, bucket: b}}}'),
+    manifest('EtcdCluster', 'demo', '{version: 3.6.16}'),
+    manifest(
+      'EtcdSnapshot',
+      'once',
+      '{clusterRef: {name: demo}, destination: {s3: {endpoint: https://s3, bucket: b}}}',
+    ),
   ].join('---\n'),
   // The format of kubectl get -o yaml.
-  'claims/bank.yml': `kind: List\nitems:\n- ${ours(
+  'claims/bank.yml': `kind: List\nitems:\n- ${manifest(
     'EtcdCluster',
     'quiet',
     '{version: 3.6.16, crossplane: {compositionRef: {name: etcd-operator}}}\nstatus: {phase: Running}',
     'bank',
   ).replaceAll('\n', '\n  ')}`,
   'claims/template.yaml': '{{ if .Values.namespace }}\nkind: Namespace\n{{ end }}',
-  'was/free.yaml': ours('EtcdPolicy', 'free', `{mode: Enforce, ${memory('1Gi')}}`),
-  'next/free.yaml': ours(
+  'was/free.yaml': manifest('EtcdPolicy', 'free', `{mode: Enforce, ${memory('1Gi')}}`),
+  'next/free.yaml': manifest(
     'EtcdPolicy',
     'free',
     `{mode: Enforce, existing: Change, match: {namespaces: {matchLabels: {plan: free}}}, ${memory('2Gi')}, limits: {replicas: [1], storeIdentities: [Secret]}}`,
   ),
-  'harmless/any.yaml': ours('EtcdPolicy', 'any', '{mode: Enforce}'),
-  'wrong/typo.yaml': ours('EtcdPolicy', 'typo', '{mode: enforce, limits: {replica: [1]}, patches: [{target: Pod}]}'),
-  'twice/a.yaml': ours('EtcdPolicy', 'any', '{mode: Enforce}'),
-  'twice/b.yaml': ours('EtcdPolicy', 'any', '{mode: Audit}'),
+  'harmless/any.yaml': manifest('EtcdPolicy', 'any', '{mode: Enforce}'),
+  'wrong/typo.yaml': manifest(
+    'EtcdPolicy',
+    'typo',
+    '{mode: enforce, limits: {replica: [1]}, patches: [{target: Pod}]}',
+  ),
+  'twice/a.yaml': manifest('EtcdPolicy', 'any', '{mode: Enforce}'),
+  'twice/b.yaml': manifest('EtcdPolicy', 'any', '{mode: Audit}'),
   'unreadable/a.yaml': '{{ if .Values.etcd }}\napiVersion: etcd-operator.cozystack.io/v1alpha2\n{{ end }}',
-  'unfinished/a.yaml': ours('EtcdCluster', 'patch', '{replicas: many}'),
+  'unfinished/a.yaml': manifest('EtcdCluster', 'patch', '{replicas: many}'),
 };
 
-let folder: string;
+let directory: string;
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'policy-command-'));
+  directory = await mkdtemp(join(tmpdir(), 'policy-command-'));
   for (const [name, text] of Object.entries(FILES)) {
-    await mkdir(dirname(join(folder, name)), { recursive: true });
-    await writeFile(join(folder, name), text);
+    await mkdir(dirname(join(directory, name)), { recursive: true });
+    await writeFile(join(directory, name), text);
   }
 });
-after(() => rm(folder, { recursive: true }));
+after(() => rm(directory, { recursive: true }));
 
 const run = (...args: string[]) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'scripts/policy.ts'), ...args], {
-    cwd: folder,
+    cwd: directory,
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
@@ -182,28 +190,28 @@ test('the exit code is 2 if there is nothing to evaluate', () => {
   assert.match(stderr, /^empty: no EtcdCluster/);
 });
 
-const check = await createCheck(root);
+const check = await createValidator(root);
 
 test('invalid YAML and duplicate policy names are errors, but templates for unrelated objects are ignored', async () => {
-  const { unreadable } = await readFiles(join(folder, 'unreadable'), check);
+  const { unreadable } = await readFiles(join(directory, 'unreadable'), check);
   assert.match(unreadable.join(), /unreadable\/a\.yaml: invalid YAML: /);
   assert.match(
-    (await readFiles(join(folder, 'no-anchor'), check)).unreadable.join(),
+    (await readFiles(join(directory, 'no-anchor'), check)).unreadable.join(),
     /no-anchor\/a\.yaml: invalid YAML: /,
   );
-  const { wrongPolicies } = await readFiles(join(folder, 'twice'), check);
+  const { policyErrors: wrongPolicies } = await readFiles(join(directory, 'twice'), check);
   assert.match(wrongPolicies.join(), /twice\/b\.yaml: EtcdPolicy any: another policy has the same name/);
-  assert.deepEqual((await readFiles(join(folder, 'claims'), check)).unreadable, []);
+  assert.deepEqual((await readFiles(join(directory, 'claims'), check)).unreadable, []);
 });
 
 test('a Namespace with a label that is not a string is an error, because no policy would match it', async () => {
-  const { unreadable } = await readFiles(join(folder, 'boolean-label'), check);
+  const { unreadable } = await readFiles(join(directory, 'boolean-label'), check);
   assert.match(unreadable.join(), /a\.yaml: Namespace shop: the value of label "paid" must be a string/);
 });
 
 test('validation errors are attached to their EtcdCluster, so that the others are still evaluated', async () => {
-  const { judged } = await readFiles(join(folder, 'unfinished'), check);
-  assert.deepEqual(judged[0]?.mistakes.toSorted(), ['spec.replicas must be integer', 'spec.version is missing']);
+  const { manifests } = await readFiles(join(directory, 'unfinished'), check);
+  assert.deepEqual(manifests[0]?.errors.toSorted(), ['spec.replicas must be integer', 'spec.version is missing']);
 });
 
 test("EtcdClusters get the API server's defaults and keep the user's values", () => {

@@ -9,13 +9,13 @@ import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { Struct } from '../functions/composing/exchange.ts';
-import { createCheck, type Files, type Judged, readFiles } from './policy-files.ts';
-import { NOTHING, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
-import { type Line, type Report, summaryOf, textOf } from './policy-report.ts';
+import { createValidator, type Files, type Manifest, readFiles } from './policy-files.ts';
+import { EMPTY_PREVIEW, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
+import { formatReport, type Line, type Report, summarize } from './policy-report.ts';
 
 const root = join(import.meta.dirname, '..');
 
-const WRONG_INPUT = 2;
+const EXIT_INVALID_INPUT = 2;
 
 const command = new Command('policy')
   .description('Evaluate EtcdPolicies against the manifests in a directory, without a cluster.')
@@ -26,12 +26,12 @@ const command = new Command('policy')
   .requiredOption('--policies <dir>', 'directory with the proposed EtcdPolicies')
   .option('--was <dir>', 'directory with the current EtcdPolicies, to also report changes to running clusters')
   .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
-  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : WRONG_INPUT));
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_INVALID_INPUT));
 
 type Options = { readonly claims: string; readonly policies: string; readonly was?: string; readonly output: string };
 
 type Input = {
-  readonly judged: readonly Judged[];
+  readonly manifests: readonly Manifest[];
   readonly labels: Files['namespaces'];
   readonly policies: readonly EtcdPolicy[];
   readonly was: readonly EtcdPolicy[] | undefined;
@@ -39,20 +39,22 @@ type Input = {
 };
 
 const readInput = async ({ claims, policies, was }: Options): Promise<Input> => {
-  const check = await createCheck(root);
-  const [asked, next, before] = await Promise.all([
+  const check = await createValidator(root);
+  const [clusterFiles, next, before] = await Promise.all([
     readFiles(claims, check),
     readFiles(policies, check),
     was === undefined ? undefined : readFiles(was, check),
   ]);
   // The --claims directory may also contain policies, such as the current ones. They are unused and may be invalid.
   const mistakes = new Set([
-    ...asked.unreadable,
-    ...[next, before].flatMap((files) => [...(files?.unreadable ?? []), ...(files?.wrongPolicies ?? [])]),
-    ...[...next.unknown, ...(before?.unknown ?? [])].map(({ file, mistakes }) => `${file}: ${mistakes.join('; ')}`),
+    ...clusterFiles.unreadable,
+    ...[next, before].flatMap((files) => [...(files?.unreadable ?? []), ...(files?.policyErrors ?? [])]),
+    ...[...next.unknown, ...(before?.unknown ?? [])].map(
+      ({ file, errors: mistakes }) => `${file}: ${mistakes.join('; ')}`,
+    ),
   ]);
   // A failed export leaves an empty file, which must not be mistaken for a directory without violations.
-  if (asked.judged.length + asked.unreadable.length === 0) {
+  if (clusterFiles.manifests.length + clusterFiles.unreadable.length === 0) {
     mistakes.add(`${claims}: no EtcdCluster or other object that policies limit, in any .yaml, .yml or .json file`);
   }
   if (next.policies.length === 0)
@@ -60,22 +62,22 @@ const readInput = async ({ claims, policies, was }: Options): Promise<Input> => 
   if (mistakes.size > 0) throw new Error([...mistakes].join('\n'));
   const composition = parse(await readFile(join(root, 'compositions/etcdcluster.yaml'), 'utf8'));
   return {
-    judged: asked.judged,
-    labels: new Map([...next.namespaces, ...asked.namespaces]),
+    manifests: clusterFiles.manifests,
+    labels: new Map([...next.namespaces, ...clusterFiles.namespaces]),
     policies: next.policies,
     was: before?.policies,
     steps: composition.spec.pipeline.map(({ input }: { input: Struct }) => input),
   };
 };
 
-const previewed = ({ labels, policies, was, steps }: Input, judged: Judged): Line => {
-  const { kind, name, namespace, file, mistakes } = judged;
+const previewManifest = ({ labels, policies, was, steps }: Input, manifest: Manifest): Line => {
+  const { kind, name, namespace, file, errors: mistakes } = manifest;
   const line = { kind, namespace, name, file };
-  if (mistakes.length > 0) return { ...line, ...NOTHING, broken: mistakes };
+  if (mistakes.length > 0) return { ...line, ...EMPTY_PREVIEW, broken: mistakes };
   // The API server sets this label on every namespace.
   const namespaceLabels = { ...labels.get(namespace), 'kubernetes.io/metadata.name': namespace };
-  if (kind !== 'EtcdCluster') return { ...line, ...previewObject(kind, { ...judged, namespaceLabels }, policies) };
-  const etcdCluster = { name, namespace, namespaceLabels, spec: judged.spec as EtcdClusterSpec };
+  if (kind !== 'EtcdCluster') return { ...line, ...previewObject(kind, { ...manifest, namespaceLabels }, policies) };
+  const etcdCluster = { name, namespace, namespaceLabels, spec: manifest.spec as EtcdClusterSpec };
   return {
     ...line,
     ...previewCluster(steps, etcdCluster, policies),
@@ -85,17 +87,17 @@ const previewed = ({ labels, policies, was, steps }: Input, judged: Judged): Lin
 
 const run = async (options: Options): Promise<Report> => {
   const input = await readInput(options);
-  const objects = input.judged.map((judged) => previewed(input, judged));
+  const objects = input.manifests.map((manifest) => previewManifest(input, manifest));
   const unknown = [...new Set(objects.map(({ namespace }) => namespace))].filter((name) => !input.labels.has(name));
-  return { objects, namespacesWithoutLabels: unknown.sort(), summary: summaryOf(objects, input.policies.length) };
+  return { objects, namespacesWithoutLabels: unknown.sort(), summary: summarize(objects, input.policies.length) };
 };
 
 const options = command.parse().opts<Options>();
 try {
   const report = await run(options);
-  process.stdout.write(options.output === 'json' ? `${JSON.stringify(report, undefined, 2)}\n` : textOf(report));
+  process.stdout.write(options.output === 'json' ? `${JSON.stringify(report, undefined, 2)}\n` : formatReport(report));
   process.exitCode = report.summary.refused + report.summary.broken === 0 ? 0 : 1;
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);
-  process.exitCode = WRONG_INPUT;
+  process.exitCode = EXIT_INVALID_INPUT;
 }

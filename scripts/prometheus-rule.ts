@@ -5,7 +5,7 @@ import { parse, stringify } from 'yaml';
 
 const RULES = 'deploy/monitoring/rules.yaml';
 
-export const prometheusRule = async (root: string): Promise<string> => {
+export const buildPrometheusRule = async (root: string): Promise<string> => {
   const spec = parse(await readFile(join(root, RULES), 'utf8')) as object;
   const metadata = { name: 'etcd-operator', namespace: 'etcd-operator-system' };
   const rule = { apiVersion: 'monitoring.coreos.com/v1', kind: 'PrometheusRule', metadata, spec };

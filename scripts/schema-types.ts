@@ -4,15 +4,15 @@ import { compile, type JSONSchema } from 'json-schema-to-typescript';
 import { present } from '../api/present.ts';
 import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, type Kind, kubernetesType, type Schema } from './schema.ts';
 
-const capital = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
+const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
 const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/ches$/, 'ch').replace(/s$/, '');
 
 /** Fields that are required only on creation, recognized by the form of their validation rule. */
-const requiredOfNew = ({ 'x-kubernetes-validations': rules = [] }: Schema): string[] =>
+const requiredOnCreate = ({ 'x-kubernetes-validations': rules = [] }: Schema): string[] =>
   rules.flatMap(({ rule }) => /^oldSelf\.hasValue\(\) \|\| has\(self\.(\w+)\)$/.exec(rule)?.[1] ?? []);
 
 /** Returns the module source for one kind. Throws if two nested types would get the same name. */
-export const typesOf = async (kind: Kind): Promise<string> => {
+export const generateTypes = async (kind: Kind): Promise<string> => {
   const definitions: Record<string, JSONSchema> = {};
   const imports = new Map<string, Set<string>>([['meta/v1', new Set(['ObjectMeta'])]]);
 
@@ -36,7 +36,7 @@ export const typesOf = async (kind: Kind): Promise<string> => {
     // Nested type names omit `spec` and `status`, as in EtcdQuorumOperation. define() throws if that ever causes a
     // collision.
     const inner = path.length > 1 ? path.slice(1) : path;
-    const name = kind.kind + inner.map(capital).join('');
+    const name = kind.kind + inner.map(capitalize).join('');
     if (schema['x-kubernetes-int-or-string']) return { ...described, tsType: 'number | string' };
     if (schema.enum) {
       return { ...described, ...define(name, { ...described, enum: schema.enum as string[] }) };
@@ -52,7 +52,7 @@ export const typesOf = async (kind: Kind): Promise<string> => {
         ...described,
         type: 'object',
         properties,
-        required: [...(schema.required ?? []), ...requiredOfNew(schema)],
+        required: [...(schema.required ?? []), ...requiredOnCreate(schema)],
         additionalProperties: false,
       };
       return { ...described, ...define(name, body) };
@@ -70,7 +70,7 @@ export const typesOf = async (kind: Kind): Promise<string> => {
 
   const spec = kind.schema.properties?.spec ?? {};
   const status = kind.schema.properties?.status ?? {};
-  const whole = (part: Schema, added: Record<string, Schema>): Schema =>
+  const withCrossplaneFields = (part: Schema, added: Record<string, Schema>): Schema =>
     kind.composite ? { ...part, properties: { ...part.properties, ...added } } : part;
 
   const schema: JSONSchema = {
@@ -82,8 +82,8 @@ export const typesOf = async (kind: Kind): Promise<string> => {
       apiVersion: { type: 'string', enum: [`${kind.group}/${kind.version}`] },
       kind: { type: 'string', enum: [kind.kind] },
       metadata: { tsType: 'ObjectMeta' },
-      spec: convert(whole(spec, { crossplane: CROSSPLANE_SPEC }), ['spec']),
-      status: convert(whole(status, { conditions: CROSSPLANE_CONDITIONS }), ['status']),
+      spec: convert(withCrossplaneFields(spec, { crossplane: CROSSPLANE_SPEC }), ['spec']),
+      status: convert(withCrossplaneFields(status, { conditions: CROSSPLANE_CONDITIONS }), ['status']),
     },
     definitions,
   };

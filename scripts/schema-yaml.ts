@@ -2,7 +2,7 @@ import { Document, isMap, isSeq, visit } from 'yaml';
 import type { Schema } from './schema.ts';
 
 /** Serializes a schema in the style of the definitions, with each leaf field on one line. */
-export const yamlOf = (schema: Schema): string => {
+export const schemaToYaml = (schema: Schema): string => {
   const document = new Document(schema);
   visit(document, {
     Collection: (_, node) => {

@@ -145,16 +145,16 @@ export const CROSSPLANE_CONDITIONS: Schema = {
 /** The text of every definition, by its path in the repository. */
 export const definitions = async (root: string): Promise<Map<string, string>> => {
   const found = new Map<string, string>();
-  for (const folder of ['xrds', 'runtime/crds']) {
-    for (const file of (await readdir(join(root, folder))).filter((name) => name.endsWith('.yaml'))) {
-      found.set(`${folder}/${file}`, await readFile(join(root, folder, file), 'utf8'));
+  for (const directory of ['xrds', 'runtime/crds']) {
+    for (const file of (await readdir(join(root, directory))).filter((name) => name.endsWith('.yaml'))) {
+      found.set(`${directory}/${file}`, await readFile(join(root, directory, file), 'utf8'));
     }
   }
   return found;
 };
 
 /** The kind of each definition, sorted by name. Throws if a file is not a definition with exactly one version. */
-export const kindsOf = (texts: ReadonlyMap<string, string>): Kind[] =>
+export const parseKinds = (texts: ReadonlyMap<string, string>): Kind[] =>
   [...texts]
     .map(([source, text]) => {
       const definition = parse(text) as Definition;
@@ -174,7 +174,7 @@ export const kindsOf = (texts: ReadonlyMap<string, string>): Kind[] =>
     })
     .sort((a, b) => (a.kind < b.kind ? -1 : 1));
 
-export const kinds = async (root: string): Promise<Kind[]> => kindsOf(await definitions(root));
+export const kinds = async (root: string): Promise<Kind[]> => parseKinds(await definitions(root));
 
 export interface Field {
   /**
@@ -187,14 +187,14 @@ export interface Field {
 }
 
 /** All fields of a schema, depth first with parents before their children. */
-export const fieldsOf = (schema: Schema, path = '', required = false): Field[] => {
+export const listFields = (schema: Schema, path = '', required = false): Field[] => {
   const fields: Field[] = path === '' ? [] : [{ path, schema, required }];
   for (const [name, inner] of Object.entries(schema.properties ?? {})) {
     const below = path === '' ? name : `${path}.${name}`;
-    fields.push(...fieldsOf(inner, below, schema.required?.includes(name) ?? false));
+    fields.push(...listFields(inner, below, schema.required?.includes(name) ?? false));
   }
-  if (schema.items) fields.push(...fieldsOf(schema.items, `${path}[]`));
+  if (schema.items) fields.push(...listFields(schema.items, `${path}[]`));
   if (typeof schema.additionalProperties === 'object')
-    fields.push(...fieldsOf(schema.additionalProperties, `${path}{}`));
+    fields.push(...listFields(schema.additionalProperties, `${path}{}`));
   return fields;
 };

@@ -5,21 +5,21 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { definitions, fieldsOf, kinds } from './schema.ts';
+import { definitions, kinds, listFields } from './schema.ts';
 import { withStores } from './store-schema.ts';
 
 const root = join(import.meta.dirname, '..');
 
 /** All spec fields that refer to a bucket or a volume. */
-const places = (await kinds(root)).flatMap(({ kind, schema: whole }) =>
-  fieldsOf(whole)
+const locations = (await kinds(root)).flatMap(({ kind, schema: rootSchema }) =>
+  listFields(rootSchema)
     .filter(({ path, schema: { properties } }) => path.startsWith('spec.') && properties?.s3 && properties.pvc)
     .map(({ path, schema }) => ({ kind, path, schema })),
 );
 
 describe('the snapshot location schema', () => {
   it('is in every kind that writes or reads snapshots', () => {
-    assert.deepEqual(places.map(({ kind, path }) => `${kind} ${path}`).sort(), [
+    assert.deepEqual(locations.map(({ kind, path }) => `${kind} ${path}`).sort(), [
       'EtcdCluster spec.backup.destination',
       'EtcdCluster spec.bootstrap.restore.source',
       'EtcdCluster spec.recovery.source',
@@ -41,9 +41,9 @@ describe('the snapshot location schema', () => {
     assert.deepEqual(own.map(emptied).map(withStores), own);
   });
 
-  for (const { kind, path, schema } of places) {
+  for (const { kind, path, schema } of locations) {
     it(`starts every validation message of ${kind} with ${path}`, () => {
-      const messages = [schema, ...fieldsOf(schema).map((field) => field.schema)].flatMap(
+      const messages = [schema, ...listFields(schema).map((field) => field.schema)].flatMap(
         ({ 'x-kubernetes-validations': rules = [] }) => rules.map(({ message = '' }) => message),
       );
       assert.ok(messages.length >= 3);

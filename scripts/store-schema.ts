@@ -5,9 +5,9 @@
  * To support another kind of store, add it to {@link KINDS} and follow the compiler errors.
  */
 import type { Schema } from './schema.ts';
-import { yamlOf } from './schema-yaml.ts';
+import { schemaToYaml } from './schema-yaml.ts';
 
-type Place = {
+type StoreField = {
   /** Path of the field, such as `spec.backup.destination`. Validation messages start with it. */
   readonly path: string;
   /**
@@ -17,7 +17,7 @@ type Place = {
   readonly exact: boolean;
 };
 
-const named = (description: string): Schema => ({
+const objectRef = (description: string): Schema => ({
   type: 'object',
   description,
   required: ['name'],
@@ -46,7 +46,7 @@ const serverSideEncryption = (path: string): Schema => ({
   },
 });
 
-const s3 = ({ path, exact }: Place): Schema => ({
+const s3 = ({ path, exact }: StoreField): Schema => ({
   type: 'object',
   description: 'An S3-compatible bucket.',
   required: ['endpoint', 'bucket', ...(exact ? ['key'] : [])],
@@ -92,7 +92,7 @@ const s3 = ({ path, exact }: Place): Schema => ({
       type: 'boolean',
       description: 'Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.',
     },
-    credentialsSecretRef: named(
+    credentialsSecretRef: objectRef(
       'Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.',
     ),
     serviceAccountName: {
@@ -100,7 +100,9 @@ const s3 = ({ path, exact }: Place): Schema => ({
       maxLength: 253,
       description: "ServiceAccount of the Job's Pod, for workload identity.",
     },
-    caBundleSecretRef: named('Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.'),
+    caBundleSecretRef: objectRef(
+      'Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.',
+    ),
     checksums: {
       type: 'string',
       enum: ['WhenRequired', 'WhenSupported'],
@@ -111,7 +113,7 @@ const s3 = ({ path, exact }: Place): Schema => ({
   },
 });
 
-const pvc = ({ exact }: Place): Schema => ({
+const pvc = ({ exact }: StoreField): Schema => ({
   type: 'object',
   description: 'A PersistentVolumeClaim in the same namespace.',
   required: ['claimName', ...(exact ? ['subPath'] : [])],
@@ -129,40 +131,40 @@ const pvc = ({ exact }: Place): Schema => ({
 });
 
 /** The kinds of store, keyed by field name. */
-const KINDS: Readonly<Record<string, (place: Place) => Schema>> = { s3, pvc };
+const KINDS: Readonly<Record<string, (field: StoreField) => Schema>> = { s3, pvc };
 
-const encryption = ({ exact }: Place): Schema => ({
+const encryption = ({ exact }: StoreField): Schema => ({
   type: 'object',
   description: exact
     ? 'Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.'
     : 'Encrypts the database before it leaves the Pod, in addition to any encryption by the store.',
   required: ['keySecretRef'],
   properties: {
-    keySecretRef: named(
+    keySecretRef: objectRef(
       'Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.',
     ),
   },
 });
 
-const snapshotRef = named(
+const snapshotRef = objectRef(
   'A complete EtcdSnapshot in the same namespace, whose status the stored data must match. An encrypted snapshot is decrypted with the Secret that encrypted it, or with the one specified in encryption.',
 );
 
 /** @param orSnapshot whether an EtcdSnapshot may be referenced instead of a store */
-const storeSchema = (place: Place, orSnapshot: boolean): Schema => {
+const storeSchema = (field: StoreField, orSnapshot: boolean): Schema => {
   const choices = [...(orSnapshot ? ['snapshotRef'] : []), ...Object.keys(KINDS)];
   const list = `${choices.slice(0, -1).join(', ')} and ${choices.at(-1)}`;
   return {
     'x-kubernetes-validations': [
       {
         rule: `[${choices.map((one) => `has(self.${one})`).join(', ')}].filter(given, given).size() == 1`,
-        message: `${place.path} must have exactly one of ${list}; set one and remove any others`,
+        message: `${field.path} must have exactly one of ${list}; set one and remove any others`,
       },
     ],
     properties: {
       ...(orSnapshot ? { snapshotRef } : {}),
-      ...Object.fromEntries(Object.entries(KINDS).map(([kind, schema]) => [kind, schema(place)])),
-      encryption: encryption(place),
+      ...Object.fromEntries(Object.entries(KINDS).map(([kind, schema]) => [kind, schema(field)])),
+      encryption: encryption(field),
     },
   };
 };
@@ -175,5 +177,5 @@ const GENERATED =
 export const withStores = (definition: string): string =>
   definition.replace(GENERATED, (_, indent: string, line: string, path: string, orSnapshot?: string) => {
     const schema = storeSchema({ path, exact: path.endsWith('source') }, orSnapshot !== undefined);
-    return `${line}${yamlOf(schema)}`.replace(/^(?=.)/gm, indent);
+    return `${line}${schemaToYaml(schema)}`.replace(/^(?=.)/gm, indent);
   });

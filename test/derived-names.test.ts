@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { API_VERSION, incarnationName, MAX_CLUSTER_NAME_LENGTH, memberName } from '../api/names.ts';
-import { record } from '../functions/composing/cluster.ts';
+import { asRecord } from '../functions/composing/cluster.ts';
 import { INPUT_API_VERSION } from '../functions/composing/step-input.ts';
 import { compose } from '../functions/steps.ts';
 import { seedPodName } from '../runtime/core/restore/seeding.ts';
@@ -62,7 +62,7 @@ const rendered = (cluster: string): { readonly [key: string]: unknown }[] =>
       observed: { composite: { resource: { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec } } },
     });
     assert.deepEqual(results, []);
-    return Object.values(desired?.resources ?? {}).map(({ resource }) => record(resource));
+    return Object.values(desired?.resources ?? {}).map(({ resource }) => asRecord(resource));
   });
 
 /** Calls `check` with each field of this name, however deep it is. */
@@ -91,11 +91,11 @@ describe('names that are made from the name of a cluster', () => {
         const objects = rendered(cluster);
         assert.ok(objects.length >= 16, 'the claim makes objects of every kind');
         for (const object of objects) {
-          const { name } = record(object.metadata);
+          const { name } = asRecord(object.metadata);
           assert.match(String(name), object.kind === 'Service' ? HOST_NAME : OBJECT_NAME, String(object.kind));
           for (const labels of ['labels', 'matchLabels']) {
             eachField(object, labels, (found) => {
-              for (const [key, value] of Object.entries(record(found))) assert.match(String(value), LABEL_VALUE, key);
+              for (const [key, value] of Object.entries(asRecord(found))) assert.match(String(value), LABEL_VALUE, key);
             });
           }
           eachField(object, 'commonName', (found) => assert.ok(String(found).length <= 64, String(found)));

@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { cacheFolder } from '../scripts/lib/cache.ts';
+import { cacheDirectory } from '../scripts/lib/cache.ts';
 import { secondsSince } from '../scripts/lib/progress.ts';
 import { VARIANTS } from './e2e/variants.ts';
 import { print, type Result, runPart, sumResults } from './runner/execute.ts';
@@ -16,7 +16,7 @@ import { type Setup, startSetup } from './runner/setup.ts';
 import { type Part, selectParts } from './runner/suites.ts';
 
 // Most test files run in their own process, where recompiling the same modules would take a third of the time.
-process.env.NODE_COMPILE_CACHE ??= join(cacheFolder(), 'compiled');
+process.env.NODE_COMPILE_CACHE ??= join(cacheDirectory(), 'compiled');
 
 type PartResult = Result & { readonly name: string; readonly duration: string };
 

@@ -9,7 +9,7 @@ import { GROUP } from '../../api/names.ts';
 export type Health = { readonly status: string; readonly message: string };
 
 /** A live object, as Argo CD receives it from the API server. */
-export type Live = {
+export type LiveObject = {
   readonly apiVersion?: string;
   readonly kind: string;
   readonly metadata: object;
@@ -17,13 +17,13 @@ export type Live = {
 };
 
 /** Contains a subdirectory for each kind that has a health check. */
-export const checked = join(import.meta.dirname, 'resource_customizations', GROUP);
+export const healthChecksDirectory = join(import.meta.dirname, 'resource_customizations', GROUP);
 
 /** The script of each kind, sorted by kind. */
 export const healthChecks: ReadonlyMap<string, string> = new Map(
-  readdirSync(checked)
+  readdirSync(healthChecksDirectory)
     .sort()
-    .map((kind) => [kind, readFileSync(join(checked, kind, 'health.lua'), 'utf8')]),
+    .map((kind) => [kind, readFileSync(join(healthChecksDirectory, kind, 'health.lua'), 'utf8')]),
 );
 
 export const readYaml = async <T>(...path: string[]): Promise<T> => parse(await readFile(join(...path), 'utf8')) as T;
@@ -61,17 +61,17 @@ const field = (state: State, name: string): string | undefined => {
  * The health that Argo CD would show for an object. Like Argo CD, this provides no string or math library to the
  * script. Argo CD runs Lua 5.1 and fengari 5.3, so a test checks that the scripts use only syntax common to both.
  */
-export const healthOf = (object: Live): Health => {
+export const runHealthCheck = (object: LiveObject): Health => {
   const script = healthChecks.get(object.kind);
   if (script === undefined) throw new Error(`there is no health check for ${object.kind}`);
   const state = lauxlib.luaL_newstate();
   lauxlib.luaL_requiref(state, text('_G'), lualib.luaopen_base, 1);
   push(state, object);
   lua.lua_setglobal(state, text('obj'));
-  const isRun =
+  const succeeded =
     lauxlib.luaL_loadstring(state, text(script)) === lua.LUA_OK &&
     lua.lua_pcall(state, 0, lua.LUA_MULTRET, 0) === lua.LUA_OK;
-  if (!isRun) throw new Error(`the health check for ${object.kind} failed: ${lua.lua_tojsstring(state, -1)}`);
+  if (!succeeded) throw new Error(`the health check for ${object.kind} failed: ${lua.lua_tojsstring(state, -1)}`);
   const status = lua.lua_istable(state, -1) ? field(state, 'status') : undefined;
   if (status === undefined) throw new Error(`the health check for ${object.kind} returned no status`);
   return { status, message: field(state, 'message') ?? '' };

@@ -5,15 +5,22 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { REASONS } from '../../api/reasons.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { definitions, kindsOf } from '../../scripts/schema.ts';
+import { definitions, parseKinds } from '../../scripts/schema.ts';
 import { fc } from '../../test/property.ts';
-import { checked, type Health, healthChecks, healthOf, type Live, readYaml } from './health.fixture.ts';
+import {
+  type Health,
+  healthChecks,
+  healthChecksDirectory,
+  type LiveObject,
+  readYaml,
+  runHealthCheck,
+} from './health.fixture.ts';
 
 type Golden = { readonly inputPath: string; readonly healthStatus: Health };
 
 describe('the Argo CD health checks', () => {
   test('exist for each kind that reports conditions', async () => {
-    const reporting = kindsOf(await definitions(root)).filter(
+    const reporting = parseKinds(await definitions(root)).filter(
       ({ composite, schema }) => composite || schema.properties?.status?.properties?.conditions !== undefined,
     );
     assert.deepEqual([...healthChecks.keys()], reporting.map(({ kind }) => kind).sort());
@@ -21,15 +28,19 @@ describe('the Argo CD health checks', () => {
 
   for (const kind of healthChecks.keys()) {
     test(`for ${kind} return the results listed in health_test.yaml`, async () => {
-      const { tests } = await readYaml<{ tests: Golden[] }>(checked, kind, 'health_test.yaml');
-      const files = (await readdir(join(checked, kind, 'testdata'))).map((name) => `testdata/${name}`);
+      const { tests } = await readYaml<{ tests: Golden[] }>(healthChecksDirectory, kind, 'health_test.yaml');
+      const files = (await readdir(join(healthChecksDirectory, kind, 'testdata'))).map((name) => `testdata/${name}`);
       assert.deepEqual(
         tests.map(({ inputPath }) => inputPath).sort(),
         files.sort(),
         'every sample has an expected result',
       );
       for (const { inputPath, healthStatus } of tests) {
-        assert.deepEqual(healthOf(await readYaml<Live>(checked, kind, inputPath)), healthStatus, inputPath);
+        assert.deepEqual(
+          runHealthCheck(await readYaml<LiveObject>(healthChecksDirectory, kind, inputPath)),
+          healthStatus,
+          inputPath,
+        );
       }
     });
 
@@ -52,7 +63,7 @@ describe('the Argo CD health checks', () => {
       const object = fc.record({ status }, { requiredKeys: [] });
       fc.assert(
         fc.property(object, (reported) => {
-          const health = healthOf({ kind, metadata: { generation: 2 }, ...reported });
+          const health = runHealthCheck({ kind, metadata: { generation: 2 }, ...reported });
           assert.ok(['Healthy', 'Progressing', 'Suspended', 'Degraded'].includes(health.status), health.status);
         }),
       );

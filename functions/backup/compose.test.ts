@@ -67,7 +67,7 @@ describe('the Backup step', () => {
   });
 
   test('reports the last snapshot and the last restore test in the EtcdCluster status', () => {
-    const statusOf = (response: RunFunctionResponse) =>
+    const desiredStatus = (response: RunFunctionResponse) =>
       (response.desired?.composite?.resource as { status?: { backups?: object } } | undefined)?.status;
     const observed = {
       metadata: { name: 'demo' },
@@ -79,14 +79,18 @@ describe('the Backup step', () => {
         snapshotsSinceProof: 1,
       },
     };
-    assert.deepEqual(statusOf(composed({ backup }, observed))?.backups, {
+    assert.deepEqual(desiredStatus(composed({ backup }, observed))?.backups, {
       lastSnapshot: 'demo-2',
       lastSuccessfulTime: '2026-11-30T12:00:00Z',
       lastProofTime: '2026-11-30T12:01:00Z',
       lastProofResult: 'Failed',
       lastProvenTime: '2026-11-29T12:00:00Z',
     });
-    assert.deepEqual(statusOf(composed({ backup })), {}, 'no backup status is reported before the schedule exists');
+    assert.deepEqual(
+      desiredStatus(composed({ backup })),
+      {},
+      'no backup status is reported before the schedule exists',
+    );
   });
 
   test("copies the schedule's condition to the EtcdCluster", () => {

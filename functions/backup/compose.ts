@@ -2,32 +2,32 @@
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Cluster, parseCluster, record } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
+import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
+import { ttlSeconds } from '../composing/cluster-state.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { ttlSeconds } from '../composing/settling.ts';
+import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
-import { renderVersionOf } from '../composing/step-input.ts';
+import { checkRenderVersion } from '../composing/step-input.ts';
 
 export const SCHEDULE_KEY = 'backup';
 
-export const composeBackup: Compose = renderable((request) => {
-  renderVersionOf(request);
+export const composeBackup: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
   const cluster = parseCluster(request);
   if (cluster.spec.backup === undefined) {
     // Crossplane keeps a condition that no step returns any more, so its last value has to be overwritten.
-    const hadBackups = conditionOf(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
+    const hadBackups = findCondition(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
     return respond(request, {
       ...(hadBackups ? { conditions: [NOT_CONFIGURED] } : {}),
       ttlSeconds: ttlSeconds(request, cluster),
     });
   }
   return respond(request, {
-    composite: withBackups(request),
-    resources: { [SCHEDULE_KEY]: schedule(request, cluster, cluster.spec.backup) },
-    conditions: [backupHealthy(request)],
+    composite: withBackupStatus(request),
+    resources: { [SCHEDULE_KEY]: renderSchedule(request, cluster, cluster.spec.backup) },
+    conditions: [backupHealthyCondition(request)],
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });
@@ -35,7 +35,7 @@ export const composeBackup: Compose = renderable((request) => {
 const observedSchedule = (request: RunFunctionRequest): object | undefined =>
   request.observed?.resources?.[SCHEDULE_KEY]?.resource;
 
-const schedule = (
+const renderSchedule = (
   request: RunFunctionRequest,
   cluster: Cluster,
   backup: NonNullable<Cluster['spec']['backup']>,
@@ -48,7 +48,7 @@ const schedule = (
       metadata: {
         name: cluster.name,
         namespace: cluster.namespace,
-        ...metadataWith(cluster, clusterLabels(cluster.name)),
+        ...buildMetadata(cluster, clusterLabels(cluster.name)),
       },
       spec: { clusterRef: { name: cluster.name }, ...backup },
     },
@@ -59,9 +59,9 @@ const schedule = (
 };
 
 /** Copies the schedule's status to the EtcdCluster. It reports timestamps because ages would need constant writes. */
-const withBackups = (request: RunFunctionRequest): Resource => {
-  const before = record(request.desired?.composite?.resource);
-  const status = record(record(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;
+const withBackupStatus = (request: RunFunctionRequest): Resource => {
+  const before = asRecord(request.desired?.composite?.resource);
+  const status = asRecord(asRecord(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;
   const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof } = status;
   const backups = Object.entries({
     lastSnapshot,
@@ -75,7 +75,7 @@ const withBackups = (request: RunFunctionRequest): Resource => {
       apiVersion: API_VERSION,
       kind: 'EtcdCluster',
       ...before,
-      status: { ...record(before.status), ...(backups.length === 0 ? {} : { backups: Object.fromEntries(backups) }) },
+      status: { ...asRecord(before.status), ...(backups.length === 0 ? {} : { backups: Object.fromEntries(backups) }) },
     },
   };
 };
@@ -89,8 +89,8 @@ const NOT_CONFIGURED: Condition = {
   message: 'spec.backup was removed.',
 };
 
-const backupHealthy = (request: RunFunctionRequest): Condition =>
-  conditionOf(observedSchedule(request), BACKUP_HEALTHY) ?? {
+const backupHealthyCondition = (request: RunFunctionRequest): Condition =>
+  findCondition(observedSchedule(request), BACKUP_HEALTHY) ?? {
     type: BACKUP_HEALTHY,
     status: 'Unknown',
     reason: 'BackupPending' satisfies Reason,

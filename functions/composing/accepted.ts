@@ -2,12 +2,12 @@
 
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { minorOf, needsDowngrade, upgradeRefusal } from '../../api/upgrade-path.ts';
-import { type Cluster, policyVerdict, record } from './cluster.ts';
+import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
+import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
+import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './exchange.ts';
-import { keptStorage } from './kept-storage.ts';
-import { keptTls } from './kept-tls.ts';
-import { hasBootstrapped, hasExisted, isText, quorumOf } from './settling.ts';
+import { preserveStorage } from './preserve-storage.ts';
+import { preserveTls } from './preserve-tls.ts';
 import { withoutForeignNames } from './shared-issuer.ts';
 
 export type Refusal = {
@@ -16,7 +16,7 @@ export type Refusal = {
   readonly message: string;
 };
 
-export type Accepted = {
+export type AcceptedSpec = {
   readonly etcdCluster: Cluster;
   /**
    * The etcd version to render members with. Before a minor version downgrade, etcd has to migrate its data. Members
@@ -28,37 +28,41 @@ export type Accepted = {
 };
 
 /** The accepted form of a spec. Names that a ClusterIssuer must not sign are dropped even for a new cluster. */
-export const accepted = (request: RunFunctionRequest, asked: Cluster): Accepted => {
-  const stored = keptStorage(request, asked);
-  const cluster = stored === undefined ? asked : { ...asked, spec: { ...asked.spec, storage: stored.storage } };
-  const change = acceptedChange(request, cluster);
-  const { etcdCluster: own, refusal } = withoutForeignNames(change.etcdCluster);
+export const acceptSpec = (request: RunFunctionRequest, desired: Cluster): AcceptedSpec => {
+  const stored = preserveStorage(request, desired);
+  const cluster = stored === undefined ? desired : { ...desired, spec: { ...desired.spec, storage: stored.storage } };
+  const change = acceptChange(request, cluster);
+  const { etcdCluster: sanitized, refusal } = withoutForeignNames(change.etcdCluster);
   const names: Refusal | undefined = refusal === undefined ? undefined : { reason: 'NamesRefused', message: refusal };
   // A policy rejection takes precedence: the spec here is then the last accepted one, so only the policy's message
   // describes what the user has to change.
   const storage: Refusal | undefined =
     stored?.refusal === undefined ? undefined : { reason: 'StorageKept', message: stored.refusal };
-  return { ...change, etcdCluster: own, refusal: policyVerdict(request).refusal ?? change.refusal ?? storage ?? names };
+  return {
+    ...change,
+    etcdCluster: sanitized,
+    refusal: getPolicyResult(request).refusal ?? change.refusal ?? storage ?? names,
+  };
 };
 
 /**
  * Rejects changes that cannot be applied to a running cluster. Members are then rendered from the last accepted values,
  * so that a recreated member comes back unchanged.
  */
-const acceptedChange = (request: RunFunctionRequest, cluster: Cluster): Accepted => {
+const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSpec => {
   // Members that are about to serve already require peer TLS, and a cluster that has lost its status may be
   // bootstrapped.
   const bootstrapped = hasBootstrapped(request, cluster);
-  const kept = bootstrapped === 'no' ? undefined : keptTls(request, cluster);
-  const encrypted =
+  const kept = bootstrapped === 'no' ? undefined : preserveTls(request, cluster);
+  const withTls =
     kept !== undefined
       ? { ...cluster, spec: { ...cluster.spec, tls: kept.tls } }
-      : bootstrapped !== 'no' && startsWithoutPeerTls(request, cluster)
+      : bootstrapped !== 'no' && mustPostponePeerTls(request, cluster)
         ? { ...cluster, spec: { ...cluster.spec, tls: present({ client: cluster.spec.tls?.client }) } }
         : cluster;
-  const version = hasExisted(quorumOf(request), cluster)
-    ? acceptedVersion(request, encrypted)
-    : { etcdCluster: encrypted, memberVersion: cluster.version, refusal: undefined };
+  const version = hasFinishedBootstrap(observedQuorum(request), cluster)
+    ? acceptVersion(request, withTls)
+    : { etcdCluster: withTls, memberVersion: cluster.version, refusal: undefined };
   return version.refusal !== undefined || kept === undefined || bootstrapped === 'unknown'
     ? version
     : { ...version, refusal: { reason: 'TlsRemovalRefused', message: kept.refusal } };
@@ -67,32 +71,36 @@ const acceptedChange = (request: RunFunctionRequest, cluster: Cluster): Accepted
 /**
  * In these phases, members start from existing data and must reach each other at the peer URLs in etcd's member list.
  */
-const STARTING = new Set(['Paused', 'Resuming', 'QuorumLost']);
+const STARTING_PHASES = new Set(['Paused', 'Resuming', 'QuorumLost']);
 
 /**
  * Whether enabling peer TLS must be postponed. It changes the peer URLs, and updating etcd's member list requires
  * quorum. If all members started with TLS at once, they could never reach each other again.
  */
-const startsWithoutPeerTls = (request: RunFunctionRequest, cluster: Cluster): boolean => {
-  const quorum = quorumOf(request);
-  const isNew = cluster.spec.tls?.peer !== undefined && record(record(quorum?.spec).tls).peer === undefined;
-  return isNew && quorum !== undefined && (cluster.replicas === 0 || STARTING.has(String(record(quorum.status).phase)));
+const mustPostponePeerTls = (request: RunFunctionRequest, cluster: Cluster): boolean => {
+  const quorum = observedQuorum(request);
+  const isNew = cluster.spec.tls?.peer !== undefined && asRecord(asRecord(quorum?.spec).tls).peer === undefined;
+  return (
+    isNew &&
+    quorum !== undefined &&
+    (cluster.replicas === 0 || STARTING_PHASES.has(String(asRecord(quorum.status).phase)))
+  );
 };
 
-const acceptedVersion = (request: RunFunctionRequest, cluster: Cluster): Accepted => {
-  const quorum = quorumOf(request);
-  const running = record(quorum?.status).version ?? cluster.status.version;
-  if (!isText(running)) return { etcdCluster: cluster, memberVersion: cluster.version, refusal: undefined };
+const acceptVersion = (request: RunFunctionRequest, cluster: Cluster): AcceptedSpec => {
+  const quorum = observedQuorum(request);
+  const running = asRecord(quorum?.status).version ?? cluster.status.version;
+  if (!isNonEmptyString(running)) return { etcdCluster: cluster, memberVersion: cluster.version, refusal: undefined };
   const highest = running.split('-').at(-1) ?? running;
-  const message = upgradeRefusal(running, cluster.version);
+  const message = validateVersionChange(running, cluster.version);
   if (message === undefined) {
-    const prepared = record(quorum?.status).downgradableTo === minorOf(cluster.version);
-    const waits = needsDowngrade(running, cluster.version) && !prepared;
-    return { etcdCluster: cluster, memberVersion: waits ? highest : cluster.version, refusal: undefined };
+    const prepared = asRecord(quorum?.status).downgradableTo === minorOf(cluster.version);
+    const mustWait = needsDowngrade(running, cluster.version) && !prepared;
+    return { etcdCluster: cluster, memberVersion: mustWait ? highest : cluster.version, refusal: undefined };
   }
-  const before = record(quorum?.spec).version;
+  const before = asRecord(quorum?.spec).version;
   const version =
-    isText(before) && upgradeRefusal(running, before) === undefined && !needsDowngrade(running, before)
+    isNonEmptyString(before) && validateVersionChange(running, before) === undefined && !needsDowngrade(running, before)
       ? before
       : highest;
   return {

@@ -1,5 +1,5 @@
 import { GROUP } from '../../api/names.ts';
-import { type Cluster, record } from './cluster.ts';
+import { asRecord, type Cluster } from './cluster.ts';
 
 type Metadata = { labels: Record<string, string>; annotations?: Record<string, string> };
 
@@ -12,9 +12,9 @@ const isReserved = (key: string): boolean => {
   return prefix === `${GROUP}/` || prefix.endsWith(`.${GROUP}/`);
 };
 
-const allowed = (map: unknown): Record<string, string> =>
+const withoutReservedKeys = (map: unknown): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(record(map))
+    Object.entries(asRecord(map))
       .filter((entry): entry is [string, string] => typeof entry[1] === 'string' && !isReserved(entry[0]))
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
@@ -23,21 +23,21 @@ const allowed = (map: unknown): Record<string, string> =>
  * The labels and annotations of a composed object: `spec.additionalMetadata` overlaid with `labels`. The EtcdCluster's
  * own metadata is not copied, because GitOps tools prune objects that carry their tracking label.
  */
-export const metadataWith = (cluster: Cluster, labels: Record<string, string>): Metadata => {
-  const annotations = allowed(cluster.spec.additionalMetadata?.annotations);
+export const buildMetadata = (cluster: Cluster, labels: Record<string, string>): Metadata => {
+  const annotations = withoutReservedKeys(cluster.spec.additionalMetadata?.annotations);
   return {
-    labels: { ...allowed(cluster.spec.additionalMetadata?.labels), ...labels },
+    labels: { ...withoutReservedKeys(cluster.spec.additionalMetadata?.labels), ...labels },
     ...(Object.keys(annotations).length > 0 ? { annotations } : {}),
   };
 };
 
 /** `spec.additionalMetadata` without reserved keys. Undefined if no keys remain. */
 export const additionalMetadataOf = (cluster: Cluster): Partial<Metadata> | undefined => {
-  const labels = allowed(cluster.spec.additionalMetadata?.labels);
-  const annotations = allowed(cluster.spec.additionalMetadata?.annotations);
-  const some = {
+  const labels = withoutReservedKeys(cluster.spec.additionalMetadata?.labels);
+  const annotations = withoutReservedKeys(cluster.spec.additionalMetadata?.annotations);
+  const metadata = {
     ...(Object.keys(labels).length > 0 ? { labels } : {}),
     ...(Object.keys(annotations).length > 0 ? { annotations } : {}),
   };
-  return Object.keys(some).length > 0 ? some : undefined;
+  return Object.keys(metadata).length > 0 ? metadata : undefined;
 };

@@ -3,20 +3,20 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { RunFunctionRequest } from './exchange.ts';
-import { withoutExtraArgs } from './extra-args.ts';
+import { convertExtraArgs } from './extra-args.ts';
 
 /**
  * Pipeline context key under which a policy step stores the effective spec as `{spec}`: the user's spec after the
  * platform team's defaults, limits and patches. Later steps render from it, or from the EtcdCluster's own spec if it is
  * unset.
  */
-export const EFFECTIVE_CLUSTER = `${GROUP}/effective-claim`;
+export const EFFECTIVE_SPEC_KEY = `${GROUP}/effective-claim`;
 
 /** Pipeline context key for the `Policy` step's result: any rejection, and what to persist in the EtcdQuorum. */
-export const POLICY_VERDICT = `${GROUP}/policy`;
+export const POLICY_RESULT_KEY = `${GROUP}/policy`;
 
 /** The result of evaluating the policies. A rejected cluster keeps its last accepted spec. */
-export type PolicyVerdict = {
+export type PolicyResult = {
   /** Crossplane has not yet delivered everything that the evaluation needs. */
   readonly pending?: true;
   /** The rejected cluster is new, so there is no accepted spec to render instead. */
@@ -25,8 +25,8 @@ export type PolicyVerdict = {
   readonly accepted?: NonNullable<EtcdQuorum['spec']['policy']>;
 };
 
-export const policyVerdict = (request: RunFunctionRequest): PolicyVerdict =>
-  record(request.context?.[POLICY_VERDICT]) as PolicyVerdict;
+export const getPolicyResult = (request: RunFunctionRequest): PolicyResult =>
+  asRecord(request.context?.[POLICY_RESULT_KEY]) as PolicyResult;
 
 /** The parts of an EtcdCluster that steps use. A policy step can replace the spec, but not the identity. */
 export type Cluster = {
@@ -49,7 +49,7 @@ export class Unrenderable extends Error {
 }
 
 /** Thrown when a policy rejects a new cluster, so that no step composes anything for it. */
-export class NotBegun extends Error {
+export class BlockedByPolicyError extends Error {
   override readonly name = 'BlockedByPolicyError';
 }
 
@@ -74,29 +74,29 @@ const checkLength = (spec: { readonly [key: string]: unknown }): void => {
   );
 };
 
-/** The EtcdCluster with its effective spec. Throws {@link Unrenderable} or {@link NotBegun}. */
+/** The EtcdCluster with its effective spec. Throws {@link Unrenderable} or {@link BlockedByPolicyError}. */
 export const parseCluster = (request: RunFunctionRequest): Cluster => {
   // An empty response would make Crossplane delete a running cluster's objects. A fatal result changes nothing.
-  if (policyVerdict(request).pending === true) {
+  if (getPolicyResult(request).pending === true) {
     throw new Unrenderable(
       'the spec has not been evaluated against the EtcdPolicies because the Policy step did not receive its required resources; use Crossplane 2.4 or later',
     );
   }
-  if (isNotBegun(request)) throw new NotBegun();
-  return clusterWith(request, effectiveSpec(request));
+  if (isBlockedByPolicy(request)) throw new BlockedByPolicyError();
+  return parseClusterWith(request, effectiveSpec(request));
 };
 
-const effectiveSpec = (request: RunFunctionRequest): unknown => record(request.context?.[EFFECTIVE_CLUSTER]).spec;
+const effectiveSpec = (request: RunFunctionRequest): unknown => asRecord(request.context?.[EFFECTIVE_SPEC_KEY]).spec;
 
 /** Whether a policy has rejected a new cluster. An effective spec from a custom function does not override this. */
-export const isNotBegun = (request: RunFunctionRequest): boolean => policyVerdict(request).blocked === true;
+export const isBlockedByPolicy = (request: RunFunctionRequest): boolean => getPolicyResult(request).blocked === true;
 
 /** The EtcdCluster as the user wrote it, without policies applied. Throws {@link Unrenderable}. */
-export const clusterAsWritten = (request: RunFunctionRequest): Cluster => clusterWith(request, undefined);
+export const clusterAsWritten = (request: RunFunctionRequest): Cluster => parseClusterWith(request, undefined);
 
-const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster => {
-  const cluster = record(request.observed?.composite?.resource);
-  const metadata = record(cluster.metadata);
+const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Cluster => {
+  const cluster = asRecord(request.observed?.composite?.resource);
+  const metadata = asRecord(cluster.metadata);
   const name = metadata.name;
   if (typeof name !== 'string' || name === '') {
     throw new Unrenderable(
@@ -108,10 +108,10 @@ const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster =
       `metadata.name is ${name.length} characters long, which would make Pod names too long for DNS; use at most ${MAX_CLUSTER_NAME_LENGTH} characters`,
     );
   }
-  const wanted = record(effective ?? cluster.spec);
-  checkLength(wanted);
-  const { spec, refused } = withoutExtraArgs(
-    shaped(wanted, effective === undefined ? 'spec' : 'spec in the effective spec'),
+  const rawSpec = asRecord(effective ?? cluster.spec);
+  checkLength(rawSpec);
+  const { spec, refused } = convertExtraArgs(
+    checkFieldTypes(rawSpec, effective === undefined ? 'spec' : 'spec in the effective spec'),
   );
   if (refused.length > 0) {
     throw new Unrenderable(
@@ -120,30 +120,30 @@ const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster =
   }
   const version: unknown = spec.version;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) {
-    throw new Unrenderable(`spec.version is ${quoted(version)}; set it to an etcd version such as 3.6.1`);
+    throw new Unrenderable(`spec.version is ${formatValue(version)}; set it to an etcd version such as 3.6.1`);
   }
   const replicas: unknown = spec.replicas ?? DEFAULT_REPLICAS;
   if (typeof replicas !== 'number' || !Number.isInteger(replicas) || replicas < 0 || replicas > MAX_REPLICAS) {
-    throw new Unrenderable(`spec.replicas is ${quoted(replicas)}; set it to an integer from 0 to ${MAX_REPLICAS}`);
+    throw new Unrenderable(`spec.replicas is ${formatValue(replicas)}; set it to an integer from 0 to ${MAX_REPLICAS}`);
   }
   const namespace = metadata.namespace;
   const uid = metadata.uid;
   const generation = metadata.generation;
-  const asked = record(metadata.annotations)['crossplane.io/reconcile-requested-at'];
+  const requestedAt = asRecord(metadata.annotations)['crossplane.io/reconcile-requested-at'];
   return {
     name,
     namespace: typeof namespace === 'string' ? namespace : '',
     uid: typeof uid === 'string' ? uid : '',
     generation: typeof generation === 'number' ? generation : undefined,
-    reconcileRequest: typeof asked === 'string' ? asked : undefined,
+    reconcileRequest: typeof requestedAt === 'string' ? requestedAt : undefined,
     version,
     replicas,
     spec,
-    status: record(cluster.status) as Cluster['status'],
+    status: asRecord(cluster.status) as Cluster['status'],
   };
 };
 
-type Shape =
+type FieldType =
   | 'an object'
   | 'a map of strings'
   | 'a list of objects'
@@ -153,7 +153,7 @@ type Shape =
   | 'an integer';
 
 /** The field types that rendering relies on. The XRD's schema validates everything else. */
-const SHAPES: { readonly [path: string]: Shape } = {
+const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   storage: 'an object',
   'storage.size': 'a quantity',
   'storage.medium': 'a string',
@@ -225,16 +225,16 @@ const SHAPES: { readonly [path: string]: Shape } = {
 };
 
 /** Precomputed, because every step of every reconcile uses the split paths. */
-const PATHS = Object.entries(SHAPES).map(([path, shape]) => {
+const PATHS = Object.entries(FIELD_TYPES).map(([path, fieldType]) => {
   const keys = path.split('.');
   // A reference is useless without a name, and cert-manager cannot issue a certificate without an issuer.
   const required = /Ref\.name$|certManager\.(serverIssuerRef|issuerRef)$/.test(path);
-  return { path, shape, parents: keys.slice(0, -1), key: keys.at(-1) ?? '', required };
+  return { path, shape: fieldType, parents: keys.slice(0, -1), key: keys.at(-1) ?? '', required };
 });
 
 const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const has: Record<Shape, (value: unknown) => boolean> = {
+const hasType: Record<FieldType, (value: unknown) => boolean> = {
   'an object': isObject,
   'a map of strings': (value) =>
     isObject(value) && Object.values(value ?? {}).every((each) => typeof each === 'string'),
@@ -246,13 +246,15 @@ const has: Record<Shape, (value: unknown) => boolean> = {
 };
 
 /** Checks field types again, because a policy step can change the spec after the API server has validated it. */
-const shaped = (spec: { readonly [key: string]: unknown }, what: string): EtcdClusterSpec => {
-  for (const { path, shape, parents, key, required } of PATHS) {
-    const parent = parents.reduce((at: unknown, name) => record(at)[name], spec as unknown);
-    const value = record(parent)[key];
-    if (value === undefined ? parent === undefined || !required : has[shape](value)) continue;
-    const [head, ...tail] = what.split(' ');
-    throw new Unrenderable(`${[`${head}.${path}`, ...tail].join(' ')} is ${quoted(value)}; it must be ${shape}`);
+const checkFieldTypes = (spec: { readonly [key: string]: unknown }, source: string): EtcdClusterSpec => {
+  for (const { path, shape: fieldType, parents, key, required } of PATHS) {
+    const parent = parents.reduce((at: unknown, name) => asRecord(at)[name], spec as unknown);
+    const value = asRecord(parent)[key];
+    if (value === undefined ? parent === undefined || !required : hasType[fieldType](value)) continue;
+    const [head, ...tail] = source.split(' ');
+    throw new Unrenderable(
+      `${[`${head}.${path}`, ...tail].join(' ')} is ${formatValue(value)}; it must be ${fieldType}`,
+    );
   }
   return spec as unknown as EtcdClusterSpec;
 };
@@ -261,13 +263,13 @@ const shaped = (spec: { readonly [key: string]: unknown }, what: string): EtcdCl
 const MAX_REPLICAS = 9;
 
 /** Returns the value if it is an object and `{}` otherwise, so that malformed input cannot crash a step. */
-export const record = (value: unknown): { readonly [key: string]: unknown } =>
+export const asRecord = (value: unknown): { readonly [key: string]: unknown } =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as { readonly [key: string]: unknown })
     : {};
 
 /** Formats a value for a message, as JSON truncated to 80 characters. */
-export const quoted = (value: unknown): string => {
+export const formatValue = (value: unknown): string => {
   const text = value === undefined ? 'unset' : JSON.stringify(value);
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 };

@@ -1,5 +1,5 @@
 import type { ConditionType } from '../../api/conditions.ts';
-import { record } from './cluster.ts';
+import { asRecord } from './cluster.ts';
 import type { ConditionStatus } from './exchange.ts';
 
 /** The operator's condition types, plus those read from Crossplane, CRDs and cert-manager. */
@@ -14,14 +14,14 @@ export type StatusCondition<T extends KnownType = KnownType> = {
 };
 
 /** The condition of this type in `object.status.conditions`. Undefined if it is absent or malformed. */
-export const conditionOf = <T extends KnownType>(
+export const findCondition = <T extends KnownType>(
   object: object | undefined,
   type: T,
 ): StatusCondition<T> | undefined => {
-  const conditions = record(record(object).status).conditions;
+  const conditions = asRecord(asRecord(object).status).conditions;
   if (!Array.isArray(conditions)) return undefined;
   for (const each of conditions) {
-    const condition = record(each);
+    const condition = asRecord(each);
     if (condition.type !== type) continue;
     const { status, reason, message } = condition;
     if (status !== 'True' && status !== 'False' && status !== 'Unknown') return undefined;
@@ -35,12 +35,12 @@ export const conditionOf = <T extends KnownType>(
   return undefined;
 };
 
-export const isTrue = (object: object | undefined, type: KnownType): boolean =>
-  conditionOf(object, type)?.status === 'True';
+export const isConditionTrue = (object: object | undefined, type: KnownType): boolean =>
+  findCondition(object, type)?.status === 'True';
 
 /** The `lastTransitionTime` of each condition, in milliseconds since the epoch. NaN for a malformed time. */
-export const transitionsOf = (object: object | undefined): readonly number[] => {
-  const { conditions } = record(record(object).status);
+export const transitionTimes = (object: object | undefined): readonly number[] => {
+  const { conditions } = asRecord(asRecord(object).status);
   if (!Array.isArray(conditions)) return [];
-  return conditions.map((condition) => Date.parse(String(record(condition).lastTransitionTime)));
+  return conditions.map((condition) => Date.parse(String(asRecord(condition).lastTransitionTime)));
 };

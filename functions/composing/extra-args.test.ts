@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { record } from './cluster.ts';
-import { withoutExtraArgs } from './extra-args.ts';
+import { asRecord } from './cluster.ts';
+import { convertExtraArgs } from './extra-args.ts';
 
 const version = '3.6.16';
 const read = (extraArgs: Record<string, string>, options?: EtcdClusterSpec['options']) =>
-  withoutExtraArgs({ version, extraArgs, ...(options === undefined ? {} : { options }) });
+  convertExtraArgs({ version, extraArgs, ...(options === undefined ? {} : { options }) });
 
 describe('spec.extraArgs', () => {
   for (const [name, { key, schema }] of Object.entries<EtcdOption>(ETCD_OPTIONS)) {
@@ -30,6 +30,6 @@ describe('spec.extraArgs', () => {
   test('rejects flags that a policy added and the API server would not accept', () => {
     const { spec, refused } = read({ 'data-dir': '/tmp', 'max-txn-ops': '1e3', 'strict-reconfig-check': 'false' });
     assert.deepEqual(refused, ['data-dir', 'max-txn-ops', 'strict-reconfig-check']);
-    assert.equal(record(spec).options, undefined);
+    assert.equal(asRecord(spec).options, undefined);
   });
 });

@@ -8,13 +8,13 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 
-export type ExtraArgsRead = {
+export type ParsedExtraArgs = {
   readonly spec: EtcdClusterSpec;
   /** Unsupported flags and flags with invalid values. The API server rejects them, but a policy can add them later. */
   readonly refused: readonly string[];
 };
 
-export const withoutExtraArgs = (spec: EtcdClusterSpec): ExtraArgsRead => {
+export const convertExtraArgs = (spec: EtcdClusterSpec): ParsedExtraArgs => {
   const { extraArgs, ...others } = spec;
   if (extraArgs === undefined) return { spec, refused: [] };
   const refused: string[] = [];

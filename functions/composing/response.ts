@@ -1,5 +1,5 @@
 import { present } from '../../api/present.ts';
-import { NotBegun, Unrenderable } from './cluster.ts';
+import { BlockedByPolicyError, Unrenderable } from './cluster.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from './exchange.ts';
 
 /** What a step adds to the response. */
@@ -34,21 +34,21 @@ export const respond = (
  * A fatal result stops the pipeline: Crossplane applies and deletes nothing, and no longer updates Ready or the status.
  * Use it only for a request that cannot be rendered at all.
  */
-export const refuse = (request: RunFunctionRequest, reason: string, message: string): RunFunctionResponse =>
+export const respondFatal = (request: RunFunctionRequest, reason: string, message: string): RunFunctionResponse =>
   respond(request, { results: [{ severity: 'Fatal', message, reason }] });
 
 /**
- * Turns {@link Unrenderable} into a fatal result and {@link NotBegun} into a response that adds nothing. Any other
+ * Turns {@link Unrenderable} into a fatal result and {@link BlockedByPolicyError} into a response that adds nothing. Any other
  * error is a bug and is rethrown.
  */
-export const renderable =
+export const handleRenderErrors =
   (compose: Compose): Compose =>
   (request) => {
     try {
       return compose(request);
     } catch (error) {
-      if (error instanceof NotBegun) return respond(request, {});
-      if (error instanceof Unrenderable) return refuse(request, 'Unrenderable', error.message);
+      if (error instanceof BlockedByPolicyError) return respond(request, {});
+      if (error instanceof Unrenderable) return respondFatal(request, 'Unrenderable', error.message);
       throw error;
     }
   };

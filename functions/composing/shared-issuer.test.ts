@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fc } from '../../test/property.ts';
 import { peerNames, serverNames } from '../tls/certificate-names.ts';
-import { accepted } from './accepted.ts';
+import { acceptSpec } from './accepted.ts';
 import { parseCluster } from './cluster.ts';
 import { observedCluster } from './observed-cluster.fixture.ts';
 import { isForeignAddress, isForeignName } from './shared-issuer.ts';
@@ -23,7 +23,7 @@ const foreign: readonly string[] = [
   // A Service named svc in the namespace prod.
   'team-a.svc.prod.svc',
 ];
-const fine: readonly string[] = [
+const allowed: readonly string[] = [
   'etcd.example.com',
   '*.example.com',
   'etcd.svc.example.com',
@@ -41,7 +41,7 @@ describe('names that a ClusterIssuer must not sign', () => {
       [],
     );
     assert.deepEqual(
-      fine.filter((name) => isForeignName(name, 'team-a')),
+      allowed.filter((name) => isForeignName(name, 'team-a')),
       [],
     );
   });
@@ -50,9 +50,9 @@ describe('names that a ClusterIssuer must not sign', () => {
     const label = fc.oneof(fc.constantFrom('svc', 'pod'), fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/));
     const domain = fc.constantFrom('cluster.local', 'svc.example.com', 'pod');
     fc.assert(
-      fc.property(fc.record({ cluster: label, namespace: label, domain }), (place) => {
-        for (const name of [...peerNames(place).dnsNames, ...serverNames(place, {}).dnsNames]) {
-          assert.ok(!isForeignName(name, place.namespace), `${name} in ${place.namespace}`);
+      fc.property(fc.record({ cluster: label, namespace: label, domain }), (location) => {
+        for (const name of [...peerNames(location).dnsNames, ...serverNames(location, {}).dnsNames]) {
+          assert.ok(!isForeignName(name, location.namespace), `${name} in ${location.namespace}`);
         }
       }),
     );
@@ -72,7 +72,7 @@ describe('names that a ClusterIssuer must not sign', () => {
 });
 
 test('names that a ClusterIssuer must not sign are listed in a condition, and the rest of the spec is applied', () => {
-  const said = (kind: string): string => {
+  const rejection = (kind: string): string => {
     const certManager = {
       serverIssuerRef: { name: 'ca', kind },
       operatorClientIssuerRef: { name: 'ca', kind },
@@ -83,13 +83,13 @@ test('names that a ClusterIssuer must not sign are listed in a condition, and th
     const request = {
       observed: { composite: observedCluster({ replicas: 5, tls: { client: { certManager } } } as object) },
     };
-    const { etcdCluster: cluster, refusal } = accepted(request, parseCluster(request));
+    const { etcdCluster: cluster, refusal } = acceptSpec(request, parseCluster(request));
     assert.equal(cluster.replicas, 5);
     return refusal === undefined ? '' : `${refusal.reason}: ${refusal.message}`;
   };
-  assert.equal(said('Issuer'), '');
+  assert.equal(rejection('Issuer'), '');
   assert.match(
-    said('ClusterIssuer'),
+    rejection('ClusterIssuer'),
     /^NamesRefused: .* requests dnsNames vault\.prod\.svc; ipAddresses 10\.96\.0\.1; consumer\.commonName root from a ClusterIssuer\. .*Issuer in this namespace$/,
   );
 });

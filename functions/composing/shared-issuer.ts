@@ -6,7 +6,7 @@ import type { EtcdClusterTlsClientCertManager } from '../../api/generated/etcdcl
 import type { Cluster } from './cluster.ts';
 
 /** An Issuer is namespaced. Every other kind is assumed to sign for all namespaces. */
-export const isShared = (issuer: { readonly kind?: string } | undefined): boolean =>
+export const isSharedIssuer = (issuer: { readonly kind?: string } | undefined): boolean =>
   issuer !== undefined && (issuer.kind ?? 'Issuer') !== 'Issuer';
 
 /**
@@ -25,31 +25,32 @@ export const isForeignName = (name: string, namespace: string): boolean => {
  * The common name of a client certificate, which etcd uses as the user name. A shared issuer's certificate for root
  * would be root in every cluster that trusts the CA, so it gets the fallback name instead.
  */
-export const userName = (issuer: { readonly kind?: string }, wanted: string, otherwise: string): string =>
-  isShared(issuer) && wanted === 'root' ? otherwise : wanted;
+export const clientCommonName = (issuer: { readonly kind?: string }, wanted: string, fallback: string): string =>
+  isSharedIssuer(issuer) && wanted === 'root' ? fallback : wanted;
 
 /** Public and loopback addresses. A private address could belong to a Service or Pod in any namespace. */
-const HARMLESS = [
+const ALLOWED_ADDRESSES = [
   /^(?!0|10\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|169\.254\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.)\d+\.\d+\.\d+\.\d+$/,
   // All public IPv6 addresses are in 2000::/3, which excludes IPv4-mapped addresses such as ::ffff:10.0.0.1.
   /^[23][0-9a-f]{3}:/i,
   /^::1$/,
 ];
 
-export const isForeignAddress = (address: string): boolean => !HARMLESS.some((pattern) => pattern.test(address));
+export const isForeignAddress = (address: string): boolean =>
+  !ALLOWED_ADDRESSES.some((pattern) => pattern.test(address));
 
-type Asked = { readonly certManager: EtcdClusterTlsClientCertManager; readonly refused: readonly string[] };
+type FilteredNames = { readonly certManager: EtcdClusterTlsClientCertManager; readonly refused: readonly string[] };
 
 /** Removes the names that a shared issuer must not sign, and lists the rejected fields and values. */
-const harmless = (asked: EtcdClusterTlsClientCertManager, namespace: string): Asked => {
-  const { dnsNames = [], ipAddresses = [], consumer } = asked;
-  const shared = isShared(asked.serverIssuerRef);
+const filterNames = (requested: EtcdClusterTlsClientCertManager, namespace: string): FilteredNames => {
+  const { dnsNames = [], ipAddresses = [], consumer } = requested;
+  const shared = isSharedIssuer(requested.serverIssuerRef);
   const names = shared ? dnsNames.filter((name) => isForeignName(name, namespace)) : [];
   const addresses = shared ? ipAddresses.filter(isForeignAddress) : [];
-  const isRoot = isShared(asked.operatorClientIssuerRef) && consumer?.commonName === 'root';
+  const isRoot = isSharedIssuer(requested.operatorClientIssuerRef) && consumer?.commonName === 'root';
   return {
     certManager: {
-      ...asked,
+      ...requested,
       ...(names.length > 0 ? { dnsNames: dnsNames.filter((name) => !names.includes(name)) } : {}),
       ...(addresses.length > 0 ? { ipAddresses: ipAddresses.filter((address) => !addresses.includes(address)) } : {}),
     },
@@ -64,9 +65,9 @@ const harmless = (asked: EtcdClusterTlsClientCertManager, namespace: string): As
 /** The cluster without the names that a ClusterIssuer must not sign. `refusal` lists them and explains the fix. */
 export const withoutForeignNames = (cluster: Cluster): { readonly etcdCluster: Cluster; readonly refusal?: string } => {
   const { tls } = cluster.spec;
-  const asked = tls?.client?.certManager;
-  if (asked === undefined) return { etcdCluster: cluster };
-  const { certManager, refused } = harmless(asked, cluster.namespace);
+  const requested = tls?.client?.certManager;
+  if (requested === undefined) return { etcdCluster: cluster };
+  const { certManager, refused } = filterNames(requested, cluster.namespace);
   if (refused.length === 0) return { etcdCluster: cluster };
   return {
     etcdCluster: { ...cluster, spec: { ...cluster.spec, tls: { ...tls, client: { ...tls?.client, certManager } } } },

@@ -1,6 +1,6 @@
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { API_VERSION, LABELS, memberName, ordinalOf } from '../../api/names.ts';
-import { type Cluster, record } from './cluster.ts';
+import { API_VERSION, LABELS, memberName, parseOrdinal } from '../../api/names.ts';
+import { asRecord, type Cluster } from './cluster.ts';
 import type { ResourceSelector, RunFunctionRequest } from './exchange.ts';
 
 /** Name of the requirement that fetches every EtcdMember with the cluster's label. */
@@ -34,7 +34,7 @@ export type Slot = {
 };
 
 /** The existing slots, sorted by ordinal. */
-export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
+export const existingSlots = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
   const observed = new Map<number, EtcdMember>();
   for (const [key, { resource }] of Object.entries(request.observed?.resources ?? {})) {
     const ordinal = ordinalOfKey(key);
@@ -42,10 +42,10 @@ export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] =
   }
   const required = new Map<number, EtcdMember>();
   for (const { resource } of request.requiredResources?.[MEMBERS_REQUIRED] ?? []) {
-    const name = record(record(resource).metadata).name;
-    const ordinal = typeof name === 'string' ? ordinalOf(cluster.name, name) : undefined;
+    const name = asRecord(asRecord(resource).metadata).name;
+    const ordinal = typeof name === 'string' ? parseOrdinal(cluster.name, name) : undefined;
     // Crossplane selects by label, but `crossplane composition render` can be given members of other clusters.
-    if (record(record(resource).spec).clusterName !== cluster.name) continue;
+    if (asRecord(asRecord(resource).spec).clusterName !== cluster.name) continue;
     if (ordinal !== undefined && ordinal < 1e9) required.set(ordinal, resource as EtcdMember);
   }
   const ordinals = [...new Set([...observed.keys(), ...required.keys()])].sort((a, b) => a - b);
@@ -58,21 +58,21 @@ export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] =
 
 /** Whether this EtcdCluster has composed any EtcdMember. */
 export const hasMembers = (request: RunFunctionRequest, cluster: Cluster): boolean =>
-  slotsOf(request, cluster).some(({ observed }) => observed !== undefined);
+  existingSlots(request, cluster).some(({ observed }) => observed !== undefined);
 
 const copies = ({ observed, required }: Slot): EtcdMember[] =>
   [observed, required].filter((member) => member !== undefined);
 
 /** Whether every copy has the phase Removed. If the copies differ, the one with another phase may be newer. */
 const isRemoved = (slot: Slot): boolean =>
-  copies(slot).every((member) => record(record(member).status).phase === 'Removed');
+  copies(slot).every((member) => asRecord(asRecord(member).status).phase === 'Removed');
 
 export const isDeleting = (object: object | undefined): boolean =>
-  record(record(object).metadata).deletionTimestamp !== undefined;
+  asRecord(asRecord(object).metadata).deletionTimestamp !== undefined;
 
 /** The EtcdMembers that are not being deleted. Terminating ones may belong to an earlier cluster of the same name. */
-export const standingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
-  slotsOf(request, cluster)
+export const activeMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
+  existingSlots(request, cluster)
     .flatMap(copies)
     .filter((member) => !isDeleting(member));
 
@@ -83,7 +83,7 @@ export const standingMembers = (request: RunFunctionRequest, cluster: Cluster): 
  */
 const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
   if (slot.observed !== undefined || cluster.uid === '') return false;
-  const clusterUID = record(record(slot.required).status).clusterUID;
+  const clusterUID = asRecord(asRecord(slot.required).status).clusterUID;
   return isDeleting(slot.required) && typeof clusterUID === 'string' && clusterUID !== cluster.uid;
 };
 
@@ -103,7 +103,7 @@ const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
  * The ordinals are not simply 0 to `replicas - 1`, because the controller may have removed a broken slot 1 of 5.
  * Requesting that slot again would make the cluster scale up and down once more.
  */
-export const wantedOrdinals = (
+export const desiredOrdinals = (
   slots: readonly Slot[],
   cluster: Cluster,
   returning: readonly number[] = [],
@@ -113,17 +113,17 @@ export const wantedOrdinals = (
   const needed = [...new Set([...returning, ...staying])];
   const removed = existing.filter((slot) => isRemoved(slot) && !needed.includes(slot.ordinal));
   // A paused cluster (`replicas: 0`) keeps all its members.
-  const isShrinking = cluster.replicas > 0 && staying.length > cluster.replicas;
-  const kept = isShrinking
+  const isScalingDown = cluster.replicas > 0 && staying.length > cluster.replicas;
+  const kept = isScalingDown
     ? // Crossplane would recreate a slot that a user has deleted.
       removed.filter((slot) => !copies(slot).some(isDeleting))
     : removed.slice(0, Math.max(0, cluster.replicas - needed.length));
-  const wanted = [...needed, ...kept.map(({ ordinal }) => ordinal)];
-  const taken = new Set(wanted);
-  for (let ordinal = 0; wanted.length < cluster.replicas; ordinal++) {
-    if (!taken.has(ordinal)) wanted.push(ordinal);
+  const desired = [...needed, ...kept.map(({ ordinal }) => ordinal)];
+  const taken = new Set(desired);
+  for (let ordinal = 0; desired.length < cluster.replicas; ordinal++) {
+    if (!taken.has(ordinal)) desired.push(ordinal);
   }
-  return wanted.sort((a, b) => a - b);
+  return desired.sort((a, b) => a - b);
 };
 
 export const slotName = (cluster: Cluster, ordinal: number): string => memberName(cluster.name, ordinal);

@@ -1,4 +1,4 @@
-import { quoted, record, Unrenderable } from './cluster.ts';
+import { asRecord, formatValue, Unrenderable } from './cluster.ts';
 import type { RunFunctionRequest, Struct } from './exchange.ts';
 
 export const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';
@@ -13,15 +13,15 @@ const NEWEST_RENDER_VERSION = 1;
  * The version of the contract between the Composition and this function. An unknown version is rejected, because
  * rendering differently than the Composition expects could restart members.
  */
-export const renderVersionOf = (request: RunFunctionRequest): number => {
-  const version = inputOf(request).renderVersion ?? 1;
+export const checkRenderVersion = (request: RunFunctionRequest): number => {
+  const version = stepInput(request).renderVersion ?? 1;
   if (typeof version === 'number' && Number.isInteger(version) && version >= 1 && version <= NEWEST_RENDER_VERSION) {
     return version;
   }
   throw new Unrenderable(
-    `the step's input.renderVersion is ${quoted(version)}, but this function only supports 1 to ${NEWEST_RENDER_VERSION}; ` +
+    `the step's input.renderVersion is ${formatValue(version)}, but this function only supports 1 to ${NEWEST_RENDER_VERSION}; ` +
       'install the function package that matches this Composition',
   );
 };
 
-export const inputOf = (request: RunFunctionRequest): Struct => record(request.input);
+export const stepInput = (request: RunFunctionRequest): Struct => asRecord(request.input);

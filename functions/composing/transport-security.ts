@@ -11,7 +11,7 @@ import { present } from '../../api/present.ts';
 import type { Cluster } from './cluster.ts';
 
 /** Undefined if the spec has no TLS. */
-export const tlsOf = (cluster: Cluster): EtcdQuorumTls | undefined => {
+export const resolveTls = (cluster: Cluster): EtcdQuorumTls | undefined => {
   const client = clientTls(cluster);
   const peer = peerTls(cluster);
   if (client === undefined && peer === undefined) return undefined;
@@ -53,7 +53,7 @@ const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
 };
 
 /** Undefined if the spec has no `auth`. */
-export const authOf = (cluster: Cluster): EtcdQuorumAuth | undefined => {
+export const resolveAuth = (cluster: Cluster): EtcdQuorumAuth | undefined => {
   const { enabled, rootCredentialsSecretRef } = cluster.spec.auth ?? {};
   if (enabled === undefined && rootCredentialsSecretRef === undefined) return undefined;
   return {

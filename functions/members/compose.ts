@@ -6,27 +6,34 @@ import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { accepted } from '../composing/accepted.ts';
-import { additionalMetadataOf, metadataWith } from '../composing/additional-metadata.ts';
-import { areMembersAsked } from '../composing/asked.ts';
-import { type Cluster, parseCluster, policyVerdict, record } from '../composing/cluster.ts';
-import { isTrue } from '../composing/conditions.ts';
-import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { hasExisted, isSettled, QUORUM_KEY, quorumOf, returningOrdinals, ttlSeconds } from '../composing/settling.ts';
+import { acceptSpec } from '../composing/accepted.ts';
+import { additionalMetadataOf, buildMetadata } from '../composing/additional-metadata.ts';
+import { asRecord, type Cluster, getPolicyResult, parseCluster } from '../composing/cluster.ts';
 import {
+  hasFinishedBootstrap,
+  isSettled,
+  observedQuorum,
+  QUORUM_KEY,
+  returningOrdinals,
+  ttlSeconds,
+} from '../composing/cluster-state.ts';
+import { isConditionTrue } from '../composing/conditions.ts';
+import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
+import { handleRenderErrors, respond } from '../composing/response.ts';
+import {
+  desiredOrdinals,
+  existingSlots,
   isDeleting,
   MEMBERS_REQUIRED,
   memberKey,
   membersRequirement,
   type Slot,
   slotName,
-  slotsOf,
-  wantedOrdinals,
 } from '../composing/slots.ts';
-import { inputOf, renderVersionOf } from '../composing/step-input.ts';
-import { authOf, tlsOf } from '../composing/transport-security.ts';
-import { defragmentation } from './defragmentation.ts';
+import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
+import { resolveAuth, resolveTls } from '../composing/transport-security.ts';
+import { composeDefragmentation } from './defragmentation.ts';
 import { isMemory, memberTemplate, volumeClaimTemplate } from './member-pod.ts';
 import {
   chooseRendering,
@@ -36,24 +43,29 @@ import {
   renderingAnnotation,
 } from './rendering.ts';
 
-export const composeMembers: Compose = renderable((request) => {
-  renderVersionOf(request);
-  const { etcdCluster: cluster, memberVersion } = accepted(request, parseCluster(request));
+export const composeMembers: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
+  const { etcdCluster: cluster, memberVersion } = acceptSpec(request, parseCluster(request));
   const rendered = { ...withRecordedMedium(request, cluster), version: memberVersion };
-  const { imageRepository } = inputOf(request);
-  const specOf = (ordinal: number, rendering: Rendering): EtcdMemberSpec =>
+  const { imageRepository } = stepInput(request);
+  const renderSpec = (ordinal: number, rendering: Rendering): EtcdMemberSpec =>
     memberSpec(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined, rendering);
-  const chosen = chooseRendering(request, rendered, (rendering) => specOf(0, rendering));
+  const chosen = chooseRendering(request, rendered, (rendering) => renderSpec(0, rendering));
   const { current } = chosen;
   const effective = effectiveRendering(request, current);
-  const slots = slotsOf(request, cluster);
+  const slots = existingSlots(request, cluster);
   const members: Record<string, Resource> = {};
-  const ordinals = wantedOrdinals(slots, cluster, returningOrdinals(request, cluster));
+  const ordinals = desiredOrdinals(slots, cluster, returningOrdinals(request, cluster));
   for (const ordinal of ordinals) {
     // Only recorded on the first member, because each write uses up Crossplane's circuit-breaker budget.
     const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, cluster);
     members[memberKey(ordinal)] = {
-      resource: member(rendered, ordinal, specOf(ordinal, effective), renderingAnnotation({ current }, startedEmpty)),
+      resource: member(
+        rendered,
+        ordinal,
+        renderSpec(ordinal, effective),
+        renderingAnnotation({ current }, startedEmpty),
+      ),
       ready: memberReady(
         request,
         cluster,
@@ -61,10 +73,11 @@ export const composeMembers: Compose = renderable((request) => {
       ),
     };
   }
-  const isRolledOut = isSettled(request, cluster) && areMembersAsked({ ...request, desired: { resources: members } });
+  const isRolledOut =
+    isSettled(request, cluster) && areMembersUpToDate({ ...request, desired: { resources: members } });
   const annotations = renderingAnnotation(isRolledOut ? { current } : chosen);
   const resources = { [QUORUM_KEY]: quorum(request, cluster, annotations), ...members };
-  const defrag = defragmentation(request, cluster);
+  const defrag = composeDefragmentation(request, cluster);
   return respond(request, {
     ...defrag,
     resources: { ...resources, ...defrag.resources },
@@ -79,16 +92,16 @@ export const composeMembers: Compose = renderable((request) => {
  * restart without its data.
  */
 const withRecordedMedium = (request: RunFunctionRequest, cluster: Cluster): Cluster => {
-  const medium = quorumOf(request)?.spec?.medium;
+  const medium = observedQuorum(request)?.spec?.medium;
   return medium === undefined || medium === (cluster.spec.storage?.medium ?? '')
     ? cluster
     : { ...cluster, spec: { ...cluster.spec, storage: { ...cluster.spec.storage, medium } } };
 };
 
 const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Record<string, string>): Resource => {
-  const metadata = metadataWith(cluster, clusterLabels(cluster.name));
+  const metadata = buildMetadata(cluster, clusterLabels(cluster.name));
   const additionalMetadata = additionalMetadataOf(cluster);
-  const observed = quorumOf(request);
+  const observed = observedQuorum(request);
   return {
     resource: {
       apiVersion: API_VERSION,
@@ -105,23 +118,23 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         medium: isMemory(cluster) ? 'Memory' : '',
         ...present({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
         ...tlsAndAuth(cluster),
-        ...present({ additionalMetadata, policy: policyVerdict(request).accepted ?? observed?.spec.policy }),
+        ...present({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),
         ...(cluster.spec.bootstrap?.restore === undefined ? {} : { restore: cluster.spec.bootstrap.restore }),
-        ...present({ recovery: cluster.spec.recovery, takeover: takeoverOf(cluster) }),
+        ...present({ recovery: cluster.spec.recovery, takeover: takeoverSpec(cluster) }),
       },
     } satisfies EtcdQuorum,
-    ready: isTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
+    ready: isConditionTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
   };
 };
 
 const tlsAndAuth = (cluster: Cluster): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
-  const tls = tlsOf(cluster);
-  const auth = authOf(cluster);
+  const tls = resolveTls(cluster);
+  const auth = resolveAuth(cluster);
   return present({ tls, auth });
 };
 
 const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
-  const { client, peer } = tlsOf(cluster) ?? {};
+  const { client, peer } = resolveTls(cluster) ?? {};
   if (client === undefined && peer === undefined) return {};
   return {
     tls: {
@@ -142,7 +155,7 @@ const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
 /** How long volumes are retained after deletion by default: long enough to undo a Friday mistake on Monday. */
 const DEFAULT_RETAIN_FOR = '3d';
 
-const retentionOf = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
+const retentionSettings = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
   const { storage = {} } = cluster.spec;
   const { retention, retainFor = retention === undefined ? DEFAULT_RETAIN_FOR : undefined } = storage;
   return { retention: retention ?? 'Delete', ...(isMemory(cluster) ? {} : present({ retainFor })) };
@@ -158,15 +171,15 @@ const memberSpec = (
   return {
     clusterName: cluster.name,
     version: cluster.version,
-    storage: { medium: isMemory(cluster) ? 'Memory' : '', ...retentionOf(cluster) },
-    ...optionsOf(cluster, rendering),
+    storage: { medium: isMemory(cluster) ? 'Memory' : '', ...retentionSettings(cluster) },
+    ...memberOptions(cluster, rendering),
     ...memberTls(cluster),
     template: memberTemplate(cluster, name, imageRepository, rendering),
     ...present({ volumeClaimTemplate: volumeClaimTemplate(cluster, name) }),
   };
 };
 
-const optionsOf = (
+const memberOptions = (
   { spec: { options } }: Cluster,
   { quota = ETCD_DEFAULT_QUOTA }: Rendering,
 ): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> =>
@@ -181,7 +194,7 @@ const member = (
   annotations: Record<string, string>,
 ): EtcdMember => {
   const name = slotName(cluster, ordinal);
-  const metadata = metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: name });
+  const metadata = buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: name });
   return {
     apiVersion: API_VERSION,
     kind: 'EtcdMember',
@@ -189,7 +202,7 @@ const member = (
       name,
       namespace: cluster.namespace,
       ...metadata,
-      annotations: { ...metadata.annotations, ...annotations, [ANNOTATIONS.asked]: fingerprint(spec) },
+      annotations: { ...metadata.annotations, ...annotations, [ANNOTATIONS.specHash]: fingerprint(spec) },
     },
     spec,
   };
@@ -201,19 +214,19 @@ const member = (
  */
 const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot | undefined): Ready => {
   const observed = slot?.observed;
-  const serves =
+  const isServing =
     observed !== undefined &&
-    hasExisted(quorumOf(request), cluster) &&
-    isTrue(observed, 'Ready') &&
-    record(observed.status).phase === 'Voter' &&
+    hasFinishedBootstrap(observedQuorum(request), cluster) &&
+    isConditionTrue(observed, 'Ready') &&
+    asRecord(observed.status).phase === 'Voter' &&
     !isDeleting(observed) &&
     !isDeleting(slot?.required);
-  return serves ? 'True' : 'False';
+  return isServing ? 'True' : 'False';
 };
 
 /**
  * Crossplane may create the EtcdSnapshotSchedule after the EtcdQuorum, so the controller cannot rely on it to detect
  * that there is a store.
  */
-const takeoverOf = ({ spec: { takeover, backup } }: Cluster): EtcdQuorum['spec']['takeover'] =>
+const takeoverSpec = ({ spec: { takeover, backup } }: Cluster): EtcdQuorum['spec']['takeover'] =>
   takeover === undefined || backup === undefined ? takeover : { ...takeover, snapshotFirst: true };

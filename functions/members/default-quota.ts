@@ -1,54 +1,57 @@
 /** Decides whether a cluster's quota can be derived from its volume size. Existing data must never exceed it. */
 
 import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
-import { amountOf } from '../../api/quantity.ts';
+import { quantityToNumber } from '../../api/quantity.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
+import { isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
-import { isText, quorumOf } from '../composing/settling.ts';
 
 /** The quota that fits the cluster's volumes. Undefined if the spec sets a quota, or its size is not a quantity. */
 export const derivedQuota = ({ spec }: Cluster): number | undefined => {
-  const bytes = amountOf(spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
+  const bytes = quantityToNumber(spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
   return spec.options?.quotaBackendBytes !== undefined || bytes === undefined ? undefined : quotaForVolume(bytes);
 };
 
 /** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */
-export const mayExceed = (request: RunFunctionRequest, cluster: Cluster, quota: number): boolean => {
+export const mayExceedQuota = (request: RunFunctionRequest, cluster: Cluster, quota: number): boolean => {
   const { bootstrap, takeover } = cluster.spec;
-  const { returning, pastRestores, recovered } = quorumOf(request)?.status ?? {};
+  const { returning, pastRestores, recovered } = observedQuorum(request)?.status ?? {};
   return (
     bootstrap?.restore !== undefined ||
     takeover !== undefined ||
     returning !== undefined ||
-    listed(pastRestores).some(
+    asArray(pastRestores).some(
       ({ outcome, verified }) => outcome === 'Complete' && !fitsQuota(verified?.sizeBytes, quota),
     ) ||
     // A recovery does not record the size of its snapshot.
-    listed(recovered).some(({ uri }) => uri !== undefined)
+    asArray(recovered).some(({ uri }) => uri !== undefined)
   );
 };
 
 /** Whether a pending restore or recovery would bring in such data. It can still fail or be cancelled. */
-export const maySoonExceed = (request: RunFunctionRequest, quota: number): boolean => {
-  const { restoring, operation } = quorumOf(request)?.status ?? {};
+export const maySoonExceedQuota = (request: RunFunctionRequest, quota: number): boolean => {
+  const { restoring, operation } = observedQuorum(request)?.status ?? {};
   const verified = restoring?.failed === undefined ? restoring?.verified : undefined;
   return (
     (verified !== undefined && !fitsQuota(verified.sizeBytes, quota)) || operation?.recovery?.location !== undefined
   );
 };
 
-const listed = <T>(items: readonly T[] | undefined): readonly T[] => (Array.isArray(items) ? items : []);
+const asArray = <T>(items: readonly T[] | undefined): readonly T[] => (Array.isArray(items) ? items : []);
 
 /** Whether the EtcdQuorum shows that the cluster was bootstrapped from empty members. */
 export const wasBootstrapped = (request: RunFunctionRequest): boolean => {
-  const { clusterID, bootstrap } = quorumOf(request)?.status ?? {};
-  return isText(clusterID) && bootstrap !== undefined && bootstrap.abandoned === undefined;
+  const { clusterID, bootstrap } = observedQuorum(request)?.status ?? {};
+  return isNonEmptyString(clusterID) && bootstrap !== undefined && bootstrap.abandoned === undefined;
 };
 
 /** Whether the controller has just found data that it did not bootstrap, such as volumes restored by a backup tool. */
 export const hasFoundData = (request: RunFunctionRequest, cluster: Cluster): boolean => {
-  const { clusterID, clusterUID } = quorumOf(request)?.status ?? {};
+  const { clusterID, clusterUID } = observedQuorum(request)?.status ?? {};
   return (
-    clusterUID === cluster.uid && isText(clusterID) && !isText(cluster.status.clusterID) && !wasBootstrapped(request)
+    clusterUID === cluster.uid &&
+    isNonEmptyString(clusterID) &&
+    !isNonEmptyString(cluster.status.clusterID) &&
+    !wasBootstrapped(request)
   );
 };

@@ -18,16 +18,16 @@ const composed = (spec: Partial<EtcdClusterSpec>, observed: object = {}) => {
 
 describe('spec.defragmentation', () => {
   it('composes an EtcdDefragPolicy without changing any member', () => {
-    const [without, asked] = [composed({}), composed({ defragmentation: { freeSpaceAbove: '1Gi' } })];
+    const [without, enabled] = [composed({}), composed({ defragmentation: { freeSpaceAbove: '1Gi' } })];
     assert.equal(without.policy, undefined);
-    assert.partialDeepStrictEqual(asked.policy, {
+    assert.partialDeepStrictEqual(enabled.policy, {
       clusterRef: { name: 'demo' },
       schedule: '0 * * * *',
       suspend: false,
       rule: { freeSpaceAbove: '1Gi' },
     });
-    assert.deepEqual(asked.others, without.others);
-    assert.deepEqual(asked.results, []);
+    assert.deepEqual(enabled.others, without.others);
+    assert.deepEqual(enabled.results, []);
   });
 
   it('is suspended on request, and while the cluster is paused', () => {

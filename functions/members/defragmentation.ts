@@ -2,9 +2,9 @@
 import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
 import type { Contribution } from '../composing/response.ts';
 
@@ -13,16 +13,19 @@ export const DEFRAG_KEY = 'defragmentation';
 const HOURLY = '0 * * * *';
 const INVALID: Reason = 'ScheduleInvalid';
 
-type Asked = NonNullable<Cluster['spec']['defragmentation']>;
+type DefragmentationSpec = NonNullable<Cluster['spec']['defragmentation']>;
 
-const policyOf = (cluster: Cluster, { freeSpaceAbove, schedule = HOURLY, suspend }: Asked): EtcdDefragPolicy => ({
+const renderDefragPolicy = (
+  cluster: Cluster,
+  { freeSpaceAbove, schedule = HOURLY, suspend }: DefragmentationSpec,
+): EtcdDefragPolicy => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefragPolicy',
   // The suffix avoids overwriting a user's own EtcdDefragPolicy, which is often named after the cluster.
   metadata: {
     name: `${cluster.name}-of-claim`,
     namespace: cluster.namespace,
-    ...metadataWith(cluster, clusterLabels(cluster.name)),
+    ...buildMetadata(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     clusterRef: { name: cluster.name },
@@ -35,16 +38,16 @@ const policyOf = (cluster: Cluster, { freeSpaceAbove, schedule = HOURLY, suspend
   },
 });
 
-export const defragmentation = (
+export const composeDefragmentation = (
   request: RunFunctionRequest,
   cluster: Cluster,
 ): Pick<Contribution, 'resources' | 'results'> => {
   if (cluster.spec.defragmentation === undefined) return {};
   // Clients do not depend on it, so it never makes the cluster unready.
   const resources = {
-    [DEFRAG_KEY]: { resource: policyOf(cluster, cluster.spec.defragmentation), ready: 'True' },
+    [DEFRAG_KEY]: { resource: renderDefragPolicy(cluster, cluster.spec.defragmentation), ready: 'True' },
   } as const;
-  const active = conditionOf(request.observed?.resources?.[DEFRAG_KEY]?.resource, 'Active');
+  const active = findCondition(request.observed?.resources?.[DEFRAG_KEY]?.resource, 'Active');
   if (active?.reason !== INVALID) return { resources };
   const message = `no member is defragmented until you correct spec.defragmentation.schedule: ${active.message}`;
   return { resources, results: [{ severity: 'Warning', reason: INVALID, message }] };

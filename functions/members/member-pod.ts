@@ -28,9 +28,9 @@ import {
 } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { isEqual, sum } from '../../api/quantity.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
-import { tlsOf } from '../composing/transport-security.ts';
+import { resolveTls } from '../composing/transport-security.ts';
 
 const DEFAULT_RESOURCES: ResourceRequirements = { requests: { cpu: '100m', memory: '128Mi' } };
 
@@ -75,7 +75,7 @@ export const memberTemplate = (
   imageRepository: string | undefined,
   options: TemplateOptions,
 ): EtcdMemberTemplate => ({
-  metadata: metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
+  metadata: buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
   spec: podSpec(cluster, imageRepository, options),
 });
 
@@ -202,7 +202,7 @@ const etcdContainer = (
  * CAs do not come from these volumes: etcd only reads them at startup, so the controller embeds them in the Pod.
  */
 const certificateVolumes = (cluster: Cluster): Volume[] => {
-  const { client, peer } = tlsOf(cluster) ?? {};
+  const { client, peer } = resolveTls(cluster) ?? {};
   // Only root and etcd's group may read the files.
   const volume = (name: string, secretName: string): Volume => ({ name, secret: { secretName, defaultMode: 0o440 } });
   return [
@@ -217,17 +217,19 @@ const certificateVolumes = (cluster: Cluster): Volume[] => {
  * well, to preserve the Guaranteed QoS class.
  */
 const resources = (cluster: Cluster): ResourceRequirements => {
-  const asked = cluster.spec.resources ?? DEFAULT_RESOURCES;
-  const limit = asked.limits?.memory;
-  if (!isMemory(cluster) || limit === undefined) return asked;
+  const requested = cluster.spec.resources ?? DEFAULT_RESOURCES;
+  const limit = requested.limits?.memory;
+  if (!isMemory(cluster) || limit === undefined) return requested;
   const raised = sum(limit, storageSize(cluster));
   // One of the two is not a valid quantity, which the API server reports when the Pod is created.
-  if (raised === undefined) return asked;
-  const request = asked.requests?.memory;
+  if (raised === undefined) return requested;
+  const request = requested.requests?.memory;
   return {
-    ...asked,
-    limits: { ...asked.limits, memory: raised },
-    ...(request !== undefined && isEqual(request, limit) ? { requests: { ...asked.requests, memory: raised } } : {}),
+    ...requested,
+    limits: { ...requested.limits, memory: raised },
+    ...(request !== undefined && isEqual(request, limit)
+      ? { requests: { ...requested.requests, memory: raised } }
+      : {}),
   };
 };
 
@@ -240,23 +242,23 @@ const probes = (
   version: string,
   template: number,
 ): Pick<Container, 'startupProbe' | 'livenessProbe' | 'readinessProbe'> => {
-  const has = hasLivez(version);
-  const alive = has ? '/livez' : '/health?serializable=true&exclude=NOSPACE&exclude=CORRUPT';
-  const ready = has ? '/readyz' : alive;
+  const supportsLivez = hasLivez(version);
+  const livePath = supportsLivez ? '/livez' : '/health?serializable=true&exclude=NOSPACE&exclude=CORRUPT';
+  const readyPath = supportsLivez ? '/readyz' : livePath;
   return {
     // etcd can take minutes to replay a large log or wait for DNS, and would start over if the kubelet killed it.
-    startupProbe: { ...probe(alive), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 600 },
+    startupProbe: { ...probe(livePath), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 600 },
     // etcd blocks reads during defragmentation. If this probe read a key, the kubelet would kill every defragmentation
     // that takes longer than a minute, and a large database could never be defragmented.
     livenessProbe: {
-      ...probe(template < 2 ? alive : has ? '/livez?exclude=serializable_read' : '/metrics'),
+      ...probe(template < 2 ? livePath : supportsLivez ? '/livez?exclude=serializable_read' : '/metrics'),
       periodSeconds: 10,
       timeoutSeconds: 5,
       failureThreshold: 6,
     },
     // Runs every second because bootstrap waits for the members' first successful probe. The failure threshold keeps
     // members in the Service during a leader election.
-    readinessProbe: { ...probe(ready), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5 },
+    readinessProbe: { ...probe(readyPath), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5 },
   };
 };
 
@@ -275,7 +277,7 @@ export const volumeClaimTemplate = (cluster: Cluster, member: string): EtcdMembe
   if (isMemory(cluster)) return undefined;
   const storageClassName = cluster.spec.storage?.storageClassName;
   return {
-    metadata: metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
+    metadata: buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
     spec: {
       accessModes: ['ReadWriteOnce'],
       resources: { requests: { storage: storageSize(cluster) } },

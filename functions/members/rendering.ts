@@ -11,12 +11,12 @@ import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { restartPart } from '../../api/restart-part.ts';
-import { type Cluster, record } from '../composing/cluster.ts';
+import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { asRecord, type Cluster } from '../composing/cluster.ts';
+import { hasBootstrapped, isNonEmptyString, isSettled, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
-import { hasBootstrapped, isSettled, isText, quorumOf } from '../composing/settling.ts';
-import { isDeleting, slotsOf } from '../composing/slots.ts';
-import { derivedQuota, hasFoundData, mayExceed, maySoonExceed, wasBootstrapped } from './default-quota.ts';
+import { existingSlots, isDeleting } from '../composing/slots.ts';
+import { derivedQuota, hasFoundData, mayExceedQuota, maySoonExceedQuota, wasBootstrapped } from './default-quota.ts';
 import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
 
 /** What a member's Pod depends on besides the spec of its cluster. */
@@ -48,17 +48,17 @@ export const chooseRendering = (
   cluster: Cluster,
   render: (rendering: Rendering) => EtcdMemberSpec,
 ): ChosenRendering => {
-  const recordOf = (rendering: Rendering): RenderingRecord => ({
-    ...settingsOf(rendering),
-    pod: fingerprint(restartPart(render(rendering))),
+  const toRecord = (rendering: Rendering): RenderingRecord => ({
+    ...renderingSettings(rendering),
+    pod: fingerprint(restartRelevantSpec(render(rendering))),
   });
   const members = existingMembers(request, cluster);
-  const existing = existingRendering(request, cluster, members, recordOf);
+  const existing = existingRendering(request, cluster, members, toRecord);
   const startedEmpty = hasStartedEmpty(request, cluster);
   const isForeign = !startedEmpty && hasFoundData(request, cluster);
   const isUsable = ({ quota }: Pick<Rendering, 'quota'>): boolean =>
-    quota === undefined || !(isForeign || mayExceed(request, cluster, quota));
-  const isUnchanged = (rendering: RenderingRecord): boolean => recordOf(rendering).pod === rendering.pod;
+    quota === undefined || !(isForeign || mayExceedQuota(request, cluster, quota));
+  const isUnchanged = (rendering: RenderingRecord): boolean => toRecord(rendering).pod === rendering.pod;
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
   const derived = present({ quota: derivedQuota(cluster) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
@@ -66,7 +66,7 @@ export const chooseRendering = (
   // Removing the annotation cancels an unfinished restart and otherwise has no effect.
   const unfinished = isSettled(request, cluster) ? undefined : existing?.previous;
   const restart = restartRequest(request) ?? (unfinished ?? existing?.current)?.restart;
-  const newest = recordOf({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
+  const newest = toRecord({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
   if (existing === undefined) return { current: newest };
 
   const { current, previous } = existing;
@@ -75,20 +75,20 @@ export const chooseRendering = (
   const isUnbootstrapped = !startedEmpty && hasBootstrapped(request, cluster) !== 'yes';
   if (hasQuota && isUnbootstrapped && quota.quota !== current.quota) return { current: newest };
   // Comparing with the existing members keeps the rendering when a release computes the fingerprint differently.
-  if (restart === current.restart && (isUnchanged(current) || members.some(runsAs(render(current))))) {
-    return { ...existing, current: recordOf(current) };
+  if (restart === current.restart && (isUnchanged(current) || members.some(matchesSpec(render(current))))) {
+    return { ...existing, current: toRecord(current) };
   }
   if (previous !== undefined && previous.restart === restart && isUsable(previous) && isUnchanged(previous)) {
     return { current: previous };
   }
-  const isSame = equalJson(settingsOf(newest), settingsOf(current));
+  const isSame = equalJson(renderingSettings(newest), renderingSettings(current));
   return { current: newest, ...present({ previous: previous ?? (isSame ? undefined : current) }) };
 };
 
 /** Lifts the quota while a restore or recovery may exceed it. The annotation keeps it in case the operation fails. */
 export const effectiveRendering = (request: RunFunctionRequest, rendering: Rendering): Rendering => {
   const { quota, ...lifted } = rendering;
-  return quota !== undefined && maySoonExceed(request, quota) ? lifted : rendering;
+  return quota !== undefined && maySoonExceedQuota(request, quota) ? lifted : rendering;
 };
 
 export const renderingAnnotation = (
@@ -110,22 +110,22 @@ export const hasStartedEmpty = (request: RunFunctionRequest, cluster: Cluster): 
   wasBootstrapped(request) ||
   existingMembers(request, cluster).some((member) => parsedAnnotation(member).startedEmpty === true);
 
-const settingsOf = ({ template, restart, quota }: Rendering): Rendering => ({
+const renderingSettings = ({ template, restart, quota }: Rendering): Rendering => ({
   template,
   ...present({ restart, quota }),
 });
 
-const runsAs =
-  (wanted: EtcdMemberSpec) =>
+const matchesSpec =
+  (desired: EtcdMemberSpec) =>
   ({ spec }: EtcdMember): boolean =>
-    equalJson(restartPart(spec), restartPart(wanted));
+    equalJson(restartRelevantSpec(spec), restartRelevantSpec(desired));
 
 const annotationOf = (object: unknown, name: string): unknown =>
-  record(record(record(object).metadata).annotations)[name];
+  asRecord(asRecord(asRecord(object).metadata).annotations)[name];
 
 const restartRequest = (request: RunFunctionRequest): string | undefined => {
   const value = annotationOf(request.observed?.composite?.resource, ANNOTATIONS.restartedAt);
-  return isText(value) ? fingerprint(value) : undefined;
+  return isNonEmptyString(value) ? fingerprint(value) : undefined;
 };
 
 /**
@@ -133,9 +133,9 @@ const restartRequest = (request: RunFunctionRequest): string | undefined => {
  * template.
  */
 const existingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
-  slotsOf(request, cluster)
+  existingSlots(request, cluster)
     .flatMap(({ observed, required }) => observed ?? (isDeleting(required) ? undefined : required) ?? [])
-    .filter(({ spec }) => Array.isArray(record(record(record(spec).template).spec).containers));
+    .filter(({ spec }) => Array.isArray(asRecord(asRecord(asRecord(spec).template).spec).containers));
 
 /**
  * Undefined for a new cluster. The EtcdQuorum and every EtcdMember carry the annotation, so it survives the deletion of
@@ -145,9 +145,9 @@ const existingRendering = (
   request: RunFunctionRequest,
   cluster: Cluster,
   members: readonly EtcdMember[],
-  recordOf: (rendering: Rendering) => RenderingRecord,
+  toRecord: (rendering: Rendering) => RenderingRecord,
 ): ChosenRendering | undefined => {
-  const quorum = quorumOf(request);
+  const quorum = observedQuorum(request);
   const records = [quorum, ...members].flatMap((object) => readAnnotation(object) ?? []);
   const [first] = records;
   if (first !== undefined) {
@@ -155,16 +155,16 @@ const existingRendering = (
     const { quota: _, ...lifted } = first.current;
     return records.some(({ current }) => current.quota === undefined) ? { ...first, current: lifted } : first;
   }
-  if (quorum === undefined && members.length === 0 && !isText(cluster.status.clusterID)) return undefined;
+  if (quorum === undefined && members.length === 0 && !isNonEmptyString(cluster.status.clusterID)) return undefined;
   const [member] = members;
   const template = member === undefined ? NEWEST_TEMPLATE : unrecordedTemplateVersion(member.spec.template);
-  return { current: recordOf({ template }) };
+  return { current: toRecord({ template }) };
 };
 
 const parsedAnnotation = (object: object | undefined): { readonly [key: string]: unknown } => {
   const text = annotationOf(object, ANNOTATIONS.rendering);
   try {
-    return isText(text) ? record(JSON.parse(text)) : {};
+    return isNonEmptyString(text) ? asRecord(JSON.parse(text)) : {};
   } catch {
     return {};
   }
@@ -176,15 +176,18 @@ const readAnnotation = (object: object | undefined): ChosenRendering | undefined
   return current === undefined ? undefined : { current, ...present({ previous: readRecord(value.previous) }) };
 };
 
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
+const isPositiveInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
 
 const readRecord = (value: unknown): RenderingRecord | undefined => {
-  const { template, restart, quota, pod } = record(value);
-  if (!isCount(template) || !isText(pod)) return undefined;
+  const { template, restart, quota, pod } = asRecord(value);
+  if (!isPositiveInteger(template) || !isNonEmptyString(pod)) return undefined;
   return {
     // After an operator rollback, the annotation may name a template version that this release does not have.
     template: Math.min(template, NEWEST_TEMPLATE),
-    ...present({ restart: isText(restart) ? restart : undefined, quota: isCount(quota) ? quota : undefined }),
+    ...present({
+      restart: isNonEmptyString(restart) ? restart : undefined,
+      quota: isPositiveInteger(quota) ? quota : undefined,
+    }),
     pod,
   };
 };

@@ -10,45 +10,51 @@ import {
   voterSelector,
 } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Cluster, parseCluster, quoted, Unrenderable } from '../composing/cluster.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
+import { type Cluster, formatValue, parseCluster, Unrenderable } from '../composing/cluster.ts';
+import { isNonEmptyString, ttlSeconds } from '../composing/cluster-state.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { isText, ttlSeconds } from '../composing/settling.ts';
+import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
-import { inputOf, renderVersionOf } from '../composing/step-input.ts';
+import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
 import { networkPolicy } from './network-policy.ts';
 
 const PEER_KEY = 'peer-service';
 const CLIENT_KEY = 'client-service';
 const POLICY_KEY = 'network-policy';
 
-export const composeNetwork: Compose = renderable((request) => {
-  renderVersionOf(request);
+export const composeNetwork: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
   const cluster = parseCluster(request);
-  const asked = cluster.spec.networkPolicy;
+  const policySpec = cluster.spec.networkPolicy;
   return respond(request, {
     resources: {
-      [PEER_KEY]: existing(request, PEER_KEY, peerService(cluster)),
-      [CLIENT_KEY]: existing(
+      [PEER_KEY]: readyIfExists(request, PEER_KEY, peerService(cluster)),
+      [CLIENT_KEY]: readyIfExists(
         request,
         CLIENT_KEY,
-        clientService(cluster, observedOf(request, CLIENT_KEY) !== undefined),
+        clientService(cluster, observedResource(request, CLIENT_KEY) !== undefined),
       ),
-      ...(asked === undefined
+      ...(policySpec === undefined
         ? {}
-        : { [POLICY_KEY]: existing(request, POLICY_KEY, networkPolicy(cluster, asked, runtimeNamespace(request))) }),
+        : {
+            [POLICY_KEY]: readyIfExists(
+              request,
+              POLICY_KEY,
+              networkPolicy(cluster, policySpec, runtimeNamespace(request)),
+            ),
+          }),
     },
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 
-const observedOf = (request: RunFunctionRequest, key: string): object | undefined =>
+const observedResource = (request: RunFunctionRequest, key: string): object | undefined =>
   request.observed?.resources?.[key]?.resource;
 
 /** Services and NetworkPolicies are ready as soon as they exist. */
-const existing = (request: RunFunctionRequest, key: string, resource: Service | NetworkPolicy): Resource => {
-  const observed = observedOf(request, key);
+const readyIfExists = (request: RunFunctionRequest, key: string, resource: Service | NetworkPolicy): Resource => {
+  const observed = observedResource(request, key);
   return { resource, ready: observed !== undefined && !isDeleting(observed) ? 'True' : 'False' };
 };
 
@@ -57,10 +63,10 @@ const RUNTIME_NAMESPACE = 'etcd-operator-system';
 
 /** With the wrong namespace, the NetworkPolicy would block the controller from reaching the members. */
 const runtimeNamespace = (request: RunFunctionRequest): string => {
-  const namespace = inputOf(request).runtimeNamespace ?? RUNTIME_NAMESPACE;
-  if (isText(namespace)) return namespace;
+  const namespace = stepInput(request).runtimeNamespace ?? RUNTIME_NAMESPACE;
+  if (isNonEmptyString(namespace)) return namespace;
   throw new Unrenderable(
-    `the step's input.runtimeNamespace is ${quoted(namespace)}; set it to the namespace of the etcd-operator-runtime Deployment`,
+    `the step's input.runtimeNamespace is ${formatValue(namespace)}; set it to the namespace of the etcd-operator-runtime Deployment`,
   );
 };
 
@@ -70,7 +76,7 @@ const peerService = (cluster: Cluster): Service => ({
   metadata: {
     name: peerServiceName(cluster.name),
     namespace: cluster.namespace,
-    ...metadataWith(cluster, clusterLabels(cluster.name)),
+    ...buildMetadata(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     type: 'ClusterIP',
@@ -87,8 +93,8 @@ const peerService = (cluster: Cluster): Service => ({
 
 /** API servers before 1.34 only accept PreferClose, the older name of PreferSameZone. Later versions accept both. */
 const trafficDistribution = ({ spec }: Cluster): string | undefined => {
-  const wanted = spec.clientService?.trafficDistribution;
-  return wanted === 'PreferSameZone' ? 'PreferClose' : wanted;
+  const requested = spec.clientService?.trafficDistribution;
+  return requested === 'PreferSameZone' ? 'PreferClose' : requested;
 };
 
 /**
@@ -101,7 +107,7 @@ const clientService = (cluster: Cluster, exists: boolean): Service => ({
   metadata: {
     name: clientServiceName(cluster.name),
     namespace: cluster.namespace,
-    ...metadataWith(cluster, clusterLabels(cluster.name)),
+    ...buildMetadata(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     type: 'ClusterIP',

@@ -36,12 +36,12 @@ type Labels = Readonly<Record<string, string>>;
 /** A Pod's labels and its namespace, whose name Kubernetes also sets as a namespace label. */
 type Caller = { readonly labels: Labels; readonly namespace: string };
 
-const HERE = 'default';
+const NAMESPACE = 'default';
 
 const rendered = (
   networkPolicy: EtcdClusterNetworkPolicy | undefined,
   input: object = {},
-  more: object = {},
+  extraSpec: object = {},
 ): RunFunctionResponse =>
   composeNetwork({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Network', ...input },
@@ -49,8 +49,8 @@ const rendered = (
       composite: {
         resource: {
           ...cluster,
-          metadata: { ...cluster.metadata, namespace: HERE },
-          spec: { ...cluster.spec, networkPolicy, ...more },
+          metadata: { ...cluster.metadata, namespace: NAMESPACE },
+          spec: { ...cluster.spec, networkPolicy, ...extraSpec },
         },
       },
     },
@@ -60,7 +60,7 @@ const policyOf = ({ desired }: RunFunctionResponse): NetworkPolicy | undefined =
 const policy = policyOf(rendered(cluster.spec.networkPolicy));
 
 const member = (name: string): EtcdMember['spec']['template'] => {
-  const resource = { ...cluster, metadata: { name, namespace: HERE } };
+  const resource = { ...cluster, metadata: { name, namespace: NAMESPACE } };
   const { desired } = composeMembers({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
     observed: { composite: { resource } },
@@ -70,9 +70,9 @@ const member = (name: string): EtcdMember['spec']['template'] => {
   return found.spec.template;
 };
 
-const snapshotOf = (name: string): Labels =>
+const snapshotPodLabels = (name: string): Labels =>
   snapshotJob({
-    namespace: HERE,
+    namespace: NAMESPACE,
     name: 'nightly',
     uid: 'u',
     cluster: name,
@@ -88,53 +88,53 @@ const snapshotOf = (name: string): Labels =>
 const matches = (selector: { matchLabels?: Labels } | undefined, labels: Labels): boolean =>
   Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
 
-const comesFrom = ({ podSelector, namespaceSelector }: NetworkPolicyPeer, from: Caller): boolean =>
+const matchesPeer = ({ podSelector, namespaceSelector }: NetworkPolicyPeer, from: Caller): boolean =>
   (namespaceSelector === undefined
-    ? from.namespace === HERE
+    ? from.namespace === NAMESPACE
     : matches(namespaceSelector, { 'kubernetes.io/metadata.name': from.namespace })) &&
   (podSelector === undefined || matches(podSelector, from.labels));
 
 /** A connection is allowed if a single rule matches both its source and its port. */
-const reaches = (from: Caller, port: number, by = policy): boolean =>
+const canReach = (from: Caller, port: number, by = policy): boolean =>
   (by?.spec?.ingress ?? []).some(
     (rule) =>
       // A rule with an empty `from` matches every source.
-      ((rule.from ?? []).length === 0 || rule.from?.some((peer) => comesFrom(peer, from)) === true) &&
+      ((rule.from ?? []).length === 0 || rule.from?.some((peer) => matchesPeer(peer, from)) === true) &&
       (rule.ports ?? []).some((each) => each.port === port && each.protocol === 'TCP'),
   );
 
-const labelsOf = (name: string): Labels => member(name).metadata?.labels ?? {};
-const inside = (labels: Labels): Caller => ({ labels, namespace: HERE });
+const memberLabels = (name: string): Labels => member(name).metadata?.labels ?? {};
+const inSameNamespace = (labels: Labels): Caller => ({ labels, namespace: NAMESPACE });
 
 test('the policy selects all members of its cluster, including learners and starting members, and no other Pods', () => {
-  const guards = (labels: Labels): boolean => matches(policy?.spec?.podSelector, labels);
-  assert.ok(guards(labelsOf('guarded')));
-  assert.equal(LABELS.role in labelsOf('guarded'), false, 'a member has no role label until it is a voter');
-  assert.ok(!guards(labelsOf('other')));
-  assert.ok(!guards(snapshotOf('guarded')));
+  const selects = (labels: Labels): boolean => matches(policy?.spec?.podSelector, labels);
+  assert.ok(selects(memberLabels('guarded')));
+  assert.equal(LABELS.role in memberLabels('guarded'), false, 'a member has no role label until it is a voter');
+  assert.ok(!selects(memberLabels('other')));
+  assert.ok(!selects(snapshotPodLabels('guarded')));
   assert.deepEqual(policy?.spec?.policyTypes, ['Ingress']);
 });
 
 const cases: readonly (readonly [who: string, Caller, readonly number[]])[] = [
-  ['another member', inside(labelsOf('guarded')), [PORTS.client, PORTS.peer]],
-  ['a member of another cluster', inside(labelsOf('other')), []],
-  ['a member in another namespace', { labels: labelsOf('guarded'), namespace: 'elsewhere' }, []],
+  ['another member', inSameNamespace(memberLabels('guarded')), [PORTS.client, PORTS.peer]],
+  ['a member of another cluster', inSameNamespace(memberLabels('other')), []],
+  ['a member in another namespace', { labels: memberLabels('guarded'), namespace: 'elsewhere' }, []],
   [
     'the operator',
     { labels: runtime.spec?.template.metadata?.labels ?? {}, namespace: namespace.metadata.name },
     [PORTS.client, PORTS.metrics],
   ],
-  ['a snapshot Pod of the cluster', inside(snapshotOf('guarded')), [PORTS.client]],
-  ['a snapshot Pod of another cluster', inside(snapshotOf('other')), []],
-  ['an application with the client label', inside({ 'example.com/uses-etcd': 'guarded' }), [PORTS.client]],
-  ['an application without the client label', inside({ app: 'web' }), []],
+  ['a snapshot Pod of the cluster', inSameNamespace(snapshotPodLabels('guarded')), [PORTS.client]],
+  ['a snapshot Pod of another cluster', inSameNamespace(snapshotPodLabels('other')), []],
+  ['an application with the client label', inSameNamespace({ 'example.com/uses-etcd': 'guarded' }), [PORTS.client]],
+  ['an application without the client label', inSameNamespace({ app: 'web' }), []],
   ['a listed application in another namespace', { labels: { app: 'checkout' }, namespace: 'shop' }, [PORTS.client]],
   ['another Pod in that namespace', { labels: { app: 'web' }, namespace: 'shop' }, []],
   ['Prometheus', { labels: {}, namespace: 'monitoring' }, [PORTS.metrics]],
 ];
 for (const [who, caller, ports] of cases) {
   test(`${who} can reach ${ports.length === 0 ? 'no member port' : `ports ${ports.join(', ')}`}`, () => {
-    const open = Object.values(PORTS).filter((port) => reaches(caller, port));
+    const open = Object.values(PORTS).filter((port) => canReach(caller, port));
     assert.deepEqual(open.toSorted(), [...ports].toSorted());
   });
 }
@@ -149,29 +149,29 @@ test('members listen on every port that the policy opens', () => {
 
 test('without a clients list, all Pods in the same namespace are clients', () => {
   const open = policyOf(rendered({}));
-  const ports = (from: Caller): number[] => Object.values(PORTS).filter((port) => reaches(from, port, open));
-  assert.deepEqual(ports(inside({ app: 'web' })), [PORTS.client]);
+  const ports = (from: Caller): number[] => Object.values(PORTS).filter((port) => canReach(from, port, open));
+  assert.deepEqual(ports(inSameNamespace({ app: 'web' })), [PORTS.client]);
   assert.deepEqual(ports({ labels: { app: 'web' }, namespace: 'elsewhere' }), []);
 });
 
 test('an empty clients list admits no application, although an empty list in a NetworkPolicy admits everything', () => {
   const closed = policyOf(rendered({ clients: [], metrics: [] }));
-  for (const port of Object.values(PORTS)) assert.ok(!reaches(inside({ app: 'web' }), port, closed));
-  assert.ok(reaches(inside(labelsOf('guarded')), PORTS.peer, closed));
+  for (const port of Object.values(PORTS)) assert.ok(!canReach(inSameNamespace({ app: 'web' }), port, closed));
+  assert.ok(canReach(inSameNamespace(memberLabels('guarded')), PORTS.peer, closed));
 });
 
 test('the controller can connect from the namespace set in the Composition', () => {
   const moved = policyOf(rendered({}, { runtimeNamespace: 'operators' }));
-  assert.ok(reaches({ labels: {}, namespace: 'operators' }, PORTS.metrics, moved));
-  assert.ok(!reaches({ labels: {}, namespace: namespace.metadata.name }, PORTS.metrics, moved));
+  assert.ok(canReach({ labels: {}, namespace: 'operators' }, PORTS.metrics, moved));
+  assert.ok(!canReach({ labels: {}, namespace: namespace.metadata.name }, PORTS.metrics, moved));
   assert.match(rendered({}, { runtimeNamespace: 7 }).results?.[0]?.message ?? '', /runtimeNamespace is 7; set it/);
 });
 
 test('the controller can reach the peer port only with peer TLS, to check certificates during a CA rotation', () => {
   const operator = { labels: {}, namespace: namespace.metadata.name };
   const withTls = (tls: object | undefined) => policyOf(rendered({}, {}, { tls }));
-  assert.ok(reaches(operator, PORTS.peer, withTls({ peer: { secretRef: { name: 'peer' } } })));
-  assert.ok(!reaches(operator, PORTS.peer, withTls(undefined)));
+  assert.ok(canReach(operator, PORTS.peer, withTls({ peer: { secretRef: { name: 'peer' } } })));
+  assert.ok(!canReach(operator, PORTS.peer, withTls(undefined)));
 });
 
 test('a cluster without spec.networkPolicy gets no NetworkPolicy', () => {

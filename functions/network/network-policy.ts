@@ -2,7 +2,7 @@
 import type { NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer } from 'kubernetes-types/networking/v1.js';
 import type { EtcdClusterNetworkPolicy } from '../../api/generated/etcdcluster.gen.ts';
 import { clusterLabels, memberSelector, networkPolicyName, PORTS, snapshotSelector } from '../../api/names.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
 
 /** Allows these sources to reach these ports. Returns no rule without sources, because an empty `from` allows all. */
@@ -25,7 +25,7 @@ export const networkPolicy = (
   metadata: {
     name: networkPolicyName(cluster.name),
     namespace: cluster.namespace,
-    ...metadataWith(cluster, clusterLabels(cluster.name)),
+    ...buildMetadata(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     podSelector: { matchLabels: memberSelector(cluster.name) },

@@ -4,8 +4,8 @@
  * parameter, so a new policy takes effect almost immediately and no webhook is needed.
  */
 import { GROUP, VERSION } from '../../api/names.ts';
-import { LIMITS, type LimitedKind, type LimitName, refusals } from './limits.ts';
-import { matching } from './match.ts';
+import { LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
+import { selectorExpression } from './match.ts';
 
 const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
   EtcdCluster: 'etcdclusters',
@@ -36,7 +36,7 @@ const NAMES = {
 
 const variables = (kind: LimitedKind): object[] => {
   const limited = (Object.keys(LIMITS) as LimitName[]).flatMap((name) => {
-    const expression = refusals(name, kind, NAMES);
+    const expression = violationsExpression(name, kind, NAMES);
     return expression === undefined ? [] : [{ name, expression: `has(${NAMES.limits}.${name}) ? ${expression} : []` }];
   });
   return [
@@ -51,13 +51,13 @@ const variables = (kind: LimitedKind): object[] => {
 };
 
 /** The name of the ValidatingAdmissionPolicy and of its binding. */
-const nameOf = (kind: LimitedKind, mode: string): string =>
+const policyName = (kind: LimitedKind, mode: string): string =>
   `etcd-operator-policy-${RESOURCES[kind].replace('/', '-')}-${mode.toLowerCase()}`;
 
 const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'ValidatingAdmissionPolicy',
-  metadata: { name: nameOf(kind, mode) },
+  metadata: { name: policyName(kind, mode) },
   spec: {
     failurePolicy: 'Fail',
     paramKind: { apiVersion: `${GROUP}/${VERSION}`, kind: 'EtcdPolicy' },
@@ -73,7 +73,7 @@ const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
     variables: variables(kind),
     validations: [
       {
-        expression: `!(${matching('variables.selector', 'variables.labels')}) || variables.problems.size() == 0`,
+        expression: `!(${selectorExpression('variables.selector', 'variables.labels')}) || variables.problems.size() == 0`,
         reason: 'Forbidden',
         message: 'denied by an EtcdPolicy; ask the platform team which limits apply',
         messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,
@@ -88,9 +88,9 @@ const message = (mode: 'Enforce' | 'Audit'): string =>
 const binding = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'ValidatingAdmissionPolicyBinding',
-  metadata: { name: nameOf(kind, mode) },
+  metadata: { name: policyName(kind, mode) },
   spec: {
-    policyName: nameOf(kind, mode),
+    policyName: policyName(kind, mode),
     validationActions: mode === 'Enforce' ? ['Deny'] : ['Warn', 'Audit'],
     paramRef: { selector: {}, parameterNotFoundAction: 'Allow' },
   },

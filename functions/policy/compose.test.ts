@@ -5,7 +5,7 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { EFFECTIVE_CLUSTER } from '../composing/cluster.ts';
+import { EFFECTIVE_SPEC_KEY } from '../composing/cluster.ts';
 import type { Compose, Resource } from '../composing/exchange.ts';
 import type { PipelineResult } from '../run-pipeline.ts';
 import { compose, stepOf } from '../steps.ts';
@@ -57,14 +57,14 @@ describe('a new cluster', () => {
       (target) => [`a broken patch of ${target}`, brokenPatch(target), 'PolicyBroken'] as const,
     ),
   ];
-  const claims = [
+  const specs = [
     full,
     { ...full, bootstrap: { restore: { source: store } } },
     { ...full, takeover: { service: 'old' } },
   ] as EtcdClusterSpec[];
-  for (const [why, refusing, reason] of refusals) {
-    test(`gets no objects because of ${why}, even for a restore or takeover`, () => {
-      for (const cluster of claims) {
+  for (const [cause, refusing, reason] of refusals) {
+    test(`gets no objects because of ${cause}, even for a restore or takeover`, () => {
+      for (const cluster of specs) {
         const first = reconcile({ claim: cluster, policies: [refusing] });
         for (const result of [first, reconcile({ claim: cluster, policies: [refusing], after: first })]) {
           assert.deepEqual(keys(result), []);
@@ -106,7 +106,7 @@ describe('a new cluster', () => {
         stepOf(request) === 'Members'
           ? {
               ...request,
-              context: { ...request.context, [EFFECTIVE_CLUSTER]: { spec: clusterSpec() } },
+              context: { ...request.context, [EFFECTIVE_SPEC_KEY]: { spec: clusterSpec() } },
               desired: { ...request.desired, resources: { custom: { resource: { kind: 'ConfigMap' } } } },
             }
           : request,

@@ -5,23 +5,23 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import {
+  asRecord,
   type Cluster,
   clusterAsWritten,
-  EFFECTIVE_CLUSTER,
-  POLICY_VERDICT,
-  type PolicyVerdict,
-  quoted,
-  record,
+  EFFECTIVE_SPEC_KEY,
+  formatValue,
+  POLICY_RESULT_KEY,
+  type PolicyResult,
   Unrenderable,
 } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { hasBootstrapped, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { Compose, ResourceSelector, RunFunctionRequest, Struct } from '../composing/exchange.ts';
-import { refuse, renderable, respond } from '../composing/response.ts';
-import { hasBootstrapped, isText, quorumOf } from '../composing/settling.ts';
+import { handleRenderErrors, respond, respondFatal } from '../composing/response.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
-import { renderVersionOf } from '../composing/step-input.ts';
-import { type Accepted, decide } from './decide.ts';
-import type { Gift } from './effective.ts';
+import { checkRenderVersion } from '../composing/step-input.ts';
+import { type Accepted, evaluatePolicies } from './decide.ts';
+import type { PolicyContribution } from './effective.ts';
 
 /** Names of the resources that this step requires from Crossplane. */
 export const REQUIRED = {
@@ -31,8 +31,8 @@ export const REQUIRED = {
   quorum: 'quorum',
 } as const;
 
-export const composePolicy: Compose = renderable((request) => {
-  renderVersionOf(request);
+export const composePolicy: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
   const cluster = clusterAsWritten(request);
   const resources = requirements(request, cluster);
   // Crossplane calls this step again with the required resources. Until then, a missing list does not mean empty.
@@ -40,28 +40,28 @@ export const composePolicy: Compose = renderable((request) => {
     return { ...respond(request, { requirements: { resources } }), context: contextWith(request, { pending: true }) };
   }
   const bootstrapped = hasBootstrapped(request, cluster);
-  const policies = isServed(request) ? (found(request, REQUIRED.policies) as EtcdPolicy[]) : [];
-  const { spec, ...verdict } = decide({
+  const policies = isServed(request) ? (requiredObjects(request, REQUIRED.policies) as EtcdPolicy[]) : [];
+  const { spec, ...verdict } = evaluatePolicies({
     claim: withoutCrossplane(cluster.spec),
     namespace: cluster.namespace,
     namespaceLabels: namespaceLabels(request, cluster, policies),
     policies,
-    accepted: acceptedBefore(request, cluster),
+    accepted: lastAccepted(request, cluster),
     exists: bootstrapped === 'yes',
-    unformed: bootstrapped === 'no',
+    unbootstrapped: bootstrapped === 'no',
   });
   // Crossplane would delete members that are not rendered, and they may hold data even without a known cluster ID.
   if (spec === undefined && verdict.refusal !== undefined && hasMembers(request, cluster)) {
     const { reason, message } = verdict.refusal;
     return {
-      ...refuse(request, reason, message),
+      ...respondFatal(request, reason, message),
       conditions: [{ type: 'Accepted', status: 'False', reason, message }],
     };
   }
   // Without policies there is nothing to persist, and adding the field would needlessly update every EtcdQuorum.
-  const isRemembered = policies.length > 0 || recordOf(request, cluster)?.spec.policy !== undefined;
+  const shouldPersist = policies.length > 0 || ownQuorum(request, cluster)?.spec.policy !== undefined;
   const { type, status, reason, message } = { type: 'PolicyCompliant' as const, ...verdict.compliance };
-  const before = record(request.desired?.composite?.resource);
+  const before = asRecord(request.desired?.composite?.resource);
   return {
     ...respond(request, {
       composite: {
@@ -69,7 +69,7 @@ export const composePolicy: Compose = renderable((request) => {
           apiVersion: API_VERSION,
           kind: 'EtcdCluster',
           ...before,
-          status: { ...record(before.status), ...(isEmpty(verdict.status) ? {} : { policy: verdict.status }) },
+          status: { ...asRecord(before.status), ...(isEmpty(verdict.status) ? {} : { policy: verdict.status }) },
         },
       },
       conditions: [{ type, status, reason, ...present({ message }) }],
@@ -82,7 +82,7 @@ export const composePolicy: Compose = renderable((request) => {
       present({
         blocked: spec === undefined ? (true as const) : undefined,
         refusal: verdict.refusal,
-        accepted: isRemembered ? (verdict.accepted as PolicyVerdict['accepted']) : undefined,
+        accepted: shouldPersist ? (verdict.accepted as PolicyResult['accepted']) : undefined,
       }),
       spec,
     ),
@@ -90,9 +90,9 @@ export const composePolicy: Compose = renderable((request) => {
 });
 
 /** Replaces both of this step's entries, because Crossplane passes the context from one call of a step to the next. */
-const contextWith = (request: RunFunctionRequest, verdict: PolicyVerdict, spec?: EtcdClusterSpec): Struct => {
-  const { [EFFECTIVE_CLUSTER]: _, ...others } = request.context ?? {};
-  return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_CLUSTER]: { spec } }), [POLICY_VERDICT]: verdict };
+const contextWith = (request: RunFunctionRequest, verdict: PolicyResult, spec?: EtcdClusterSpec): Struct => {
+  const { [EFFECTIVE_SPEC_KEY]: _, ...others } = request.context ?? {};
+  return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_SPEC_KEY]: { spec } }), [POLICY_RESULT_KEY]: verdict };
 };
 
 /** Crossplane writes `spec.crossplane`, so changes to it do not count as user edits. */
@@ -100,7 +100,7 @@ const withoutCrossplane = ({ crossplane: _, ...spec }: EtcdCluster['spec']): Etc
 
 const isEmpty = (object: object): boolean => Object.keys(object).length === 0;
 
-const found = (request: RunFunctionRequest, name: string): object[] =>
+const requiredObjects = (request: RunFunctionRequest, name: string): object[] =>
   (request.requiredResources?.[name] ?? []).flatMap(({ resource }) => resource ?? []);
 
 /**
@@ -112,14 +112,14 @@ const namespaceLabels = (
   cluster: Cluster,
   policies: readonly EtcdPolicy[],
 ): Record<string, string> => {
-  const [namespace] = found(request, REQUIRED.namespace);
+  const [namespace] = requiredObjects(request, REQUIRED.namespace);
   const selecting = policies.find(({ spec }) => !isEmpty(spec.match?.namespaces ?? {}));
   if (namespace === undefined && selecting !== undefined) {
     throw new Unrenderable(
-      `Namespace ${quoted(cluster.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
+      `Namespace ${formatValue(cluster.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
     );
   }
-  return record(record(record(namespace).metadata).labels) as Record<string, string>;
+  return asRecord(asRecord(asRecord(namespace).metadata).labels) as Record<string, string>;
 };
 
 /**
@@ -127,8 +127,8 @@ const namespaceLabels = (
  * leave the EtcdCluster without a condition.
  */
 const isServed = (request: RunFunctionRequest): boolean => {
-  const [definition] = found(request, REQUIRED.definition);
-  return !isDeleting(definition) && conditionOf(definition, 'Established')?.status === 'True';
+  const [definition] = requiredObjects(request, REQUIRED.definition);
+  return !isDeleting(definition) && findCondition(definition, 'Established')?.status === 'True';
 };
 
 const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<string, ResourceSelector> => ({
@@ -140,7 +140,7 @@ const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<str
   [REQUIRED.namespace]: { apiVersion: 'v1', kind: 'Namespace', matchName: cluster.namespace },
   // After a deletion with --cascade=orphan, the observed state lacks the EtcdQuorum. It is only required when missing,
   // because Crossplane watches required resources and every update would use more circuit-breaker budget.
-  ...(quorumOf(request) === undefined
+  ...(observedQuorum(request) === undefined
     ? {
         [REQUIRED.quorum]: {
           apiVersion: API_VERSION,
@@ -153,11 +153,11 @@ const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<str
   ...(isServed(request) ? { [REQUIRED.policies]: { apiVersion: API_VERSION, kind: 'EtcdPolicy' } } : {}),
 });
 
-const recordOf = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorum | undefined => {
-  const quorum = quorumOf(request) ?? (found(request, REQUIRED.quorum)[0] as EtcdQuorum | undefined);
+const ownQuorum = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorum | undefined => {
+  const quorum = observedQuorum(request) ?? (requiredObjects(request, REQUIRED.quorum)[0] as EtcdQuorum | undefined);
   // Ignore the EtcdQuorum of an earlier cluster with the same name.
-  const isOthers = isDeleting(quorum) || isControlledByAnother(quorum, cluster);
-  return isOthers || record(quorum?.metadata).name !== cluster.name ? undefined : quorum;
+  const isForeign = isDeleting(quorum) || isControlledByAnother(quorum, cluster);
+  return isForeign || asRecord(quorum?.metadata).name !== cluster.name ? undefined : quorum;
 };
 
 /**
@@ -165,19 +165,24 @@ const recordOf = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorum | u
  * reference.
  */
 const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Cluster): boolean => {
-  const owners = record(quorum?.metadata).ownerReferences;
+  const owners = asRecord(quorum?.metadata).ownerReferences;
   return (
-    uid !== '' && Array.isArray(owners) && owners.map(record).some((one) => one.controller === true && one.uid !== uid)
+    uid !== '' &&
+    Array.isArray(owners) &&
+    owners.map(asRecord).some((one) => one.controller === true && one.uid !== uid)
   );
 };
 
 /** The last accepted state. For a cluster that started before any policy existed, that is its current spec. */
-const acceptedBefore = (request: RunFunctionRequest, cluster: Cluster): Accepted | undefined => {
-  const quorum = recordOf(request, cluster);
+const lastAccepted = (request: RunFunctionRequest, cluster: Cluster): Accepted | undefined => {
+  const quorum = ownQuorum(request, cluster);
   if (quorum === undefined) return undefined;
   const { policy } = quorum.spec;
-  if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
+  if (policy !== undefined)
+    return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as PolicyContribution[] };
   const hasStarted =
-    hasMembers(request, cluster) || isText(quorum.status?.clusterID) || isText(cluster.status.clusterID);
+    hasMembers(request, cluster) ||
+    isNonEmptyString(quorum.status?.clusterID) ||
+    isNonEmptyString(cluster.status.clusterID);
   return hasStarted ? { claim: withoutCrossplane(cluster.spec), given: [] } : undefined;
 };

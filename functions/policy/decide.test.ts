@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { type Accepted, decide, type PolicyInput } from './decide.ts';
+import { type Accepted, evaluatePolicies, type PolicyInput } from './decide.ts';
 import { clusterSpec, policy } from './policy.fixture.ts';
 
-const input = (of: Partial<PolicyInput>): PolicyInput => ({
+const input = (overrides: Partial<PolicyInput>): PolicyInput => ({
   claim: clusterSpec(),
   namespace: 'shop',
   namespaceLabels: { plan: 'free' },
   policies: [],
   accepted: undefined,
   exists: false,
-  ...of,
+  ...overrides,
 });
 
 /** A cluster that was accepted under these policies. */
 const running = (cluster = clusterSpec(), ...policies: EtcdPolicy[]): Accepted => {
-  const { accepted } = decide(input({ claim: cluster, policies: [policy('any'), ...policies] }));
+  const { accepted } = evaluatePolicies(input({ claim: cluster, policies: [policy('any'), ...policies] }));
   assert.ok(accepted);
   return accepted;
 };
@@ -27,7 +27,7 @@ const memory = (amount: string, more: Partial<EtcdPolicy['spec']> = {}) =>
 describe('a new cluster', () => {
   test('gets the defaults of the policies that match its namespace', () => {
     const others = { match: { namespaces: { matchLabels: { plan: 'paid' } } } };
-    const { spec, status } = decide(
+    const { spec, status } = evaluatePolicies(
       input({ policies: [memory('1Gi'), policy('paid', { ...others, defaults: { priorityClassName: 'data' } })] }),
     );
     assert.deepEqual(spec, { ...clusterSpec(), resources: { limits: { memory: '1Gi' } } });
@@ -35,7 +35,7 @@ describe('a new cluster', () => {
   });
 
   test('is not created if it violates a limit, and the message names the field, value, policy and allowed values', () => {
-    const { spec, refusal } = decide(input({ policies: [policy('free', { limits: { replicas: [0, 1] } })] }));
+    const { spec, refusal } = evaluatePolicies(input({ policies: [policy('free', { limits: { replicas: [0, 1] } })] }));
     assert.equal(spec, undefined);
     assert.deepEqual(refusal, {
       reason: 'PolicyRefused',
@@ -44,7 +44,7 @@ describe('a new cluster', () => {
   });
 
   test('is not rejected because of a policy default, since limits only apply to user values', () => {
-    const { spec } = decide(
+    const { spec } = evaluatePolicies(
       input({
         policies: [
           policy('mirror', { defaults: { image: { repository: 'registry.example/etcd' } } }),
@@ -57,16 +57,16 @@ describe('a new cluster', () => {
 
   test('must get a required field from either the user or a policy', () => {
     const bank = policy('bank', { limits: { required: ['tls.peer'] } });
-    assert.match(decide(input({ policies: [bank] })).refusal?.message ?? '', /spec\.tls\.peer missing/);
+    assert.match(evaluatePolicies(input({ policies: [bank] })).refusal?.message ?? '', /spec\.tls\.peer missing/);
     const peer = policy('peer', { defaults: { tls: { peer: { secretRef: { name: 'peer' } } } } });
-    assert.equal(decide(input({ policies: [bank, peer] })).refusal, undefined);
+    assert.equal(evaluatePolicies(input({ policies: [bank, peer] })).refusal, undefined);
   });
 });
 
 describe('an existing cluster', () => {
   test('keeps its effective spec when a default changes, and its status lists what the next edit will change', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
-    const { spec, status } = decide(input({ accepted, policies: [memory('2Gi')] }));
+    const { spec, status } = evaluatePolicies(input({ accepted, policies: [memory('2Gi')] }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
     assert.deepEqual(status.waiting, { gold: 'resources.limits.memory' });
   });
@@ -74,7 +74,7 @@ describe('an existing cluster', () => {
   test('gets the new default when its user edits it, but not when it is scaled', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const after = (cluster: PolicyInput['claim']) =>
-      decide(input({ accepted, policies: [memory('2Gi')], claim: cluster }));
+      evaluatePolicies(input({ accepted, policies: [memory('2Gi')], claim: cluster }));
     assert.equal(after(clusterSpec({ replicas: 5 })).spec?.resources?.limits?.memory, '1Gi');
     assert.equal(after(clusterSpec({ replicas: 5 })).spec?.replicas, 5);
     assert.equal(after(clusterSpec({ options: {} })).spec?.resources?.limits?.memory, '2Gi');
@@ -82,7 +82,7 @@ describe('an existing cluster', () => {
 
   test('gets the new default immediately with existing: Change', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
-    const { spec, status } = decide(input({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
+    const { spec, status } = evaluatePolicies(input({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
     assert.equal(spec?.resources?.limits?.memory, '2Gi');
     assert.equal(status.waiting, undefined);
   });
@@ -94,7 +94,7 @@ describe('an existing cluster', () => {
       spec,
       refusal,
       accepted: next,
-    } = decide(input({ accepted, policies: [free], claim: clusterSpec({ replicas: 5 }) }));
+    } = evaluatePolicies(input({ accepted, policies: [free], claim: clusterSpec({ replicas: 5 }) }));
     assert.equal(spec?.replicas, 1);
     assert.match(refusal?.message ?? '', /spec\.replicas 5 \(allowed: 0, 1\)\. The cluster keeps/);
     assert.deepEqual(next, accepted);
@@ -104,7 +104,7 @@ describe('an existing cluster', () => {
     const accepted = running(clusterSpec({ priorityClassName: 'high' }));
     const strict = policy('strict', { limits: { priorityClasses: [] } });
     const cluster = clusterSpec({ priorityClassName: 'high', options: {} });
-    const { refusal, compliance } = decide(input({ accepted, policies: [strict], claim: cluster }));
+    const { refusal, compliance } = evaluatePolicies(input({ accepted, policies: [strict], claim: cluster }));
     assert.equal(refusal, undefined);
     assert.deepEqual(compliance, {
       status: 'False',
@@ -116,7 +116,7 @@ describe('an existing cluster', () => {
   test('keeps its policy values when every policy is deleted, even after an edit', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const cluster = clusterSpec({ options: {} });
-    const { spec, compliance, accepted: next } = decide(input({ accepted, policies: [], claim: cluster }));
+    const { spec, compliance, accepted: next } = evaluatePolicies(input({ accepted, policies: [], claim: cluster }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
     assert.equal(compliance.status, 'Unknown');
     assert.match(compliance.message ?? '', /keeps the values that it received from these policies: gold/);
@@ -128,7 +128,7 @@ describe('an existing cluster', () => {
     const patches = [
       { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
     ];
-    const { spec, refusal } = decide(
+    const { spec, refusal } = evaluatePolicies(
       input({
         accepted,
         policies: [memory('2Gi', { existing: 'Change', patches })],
@@ -143,7 +143,7 @@ describe('an existing cluster', () => {
     const storage = (storageClassName: string, size: string) =>
       policy('disk', { defaults: { storage: { storageClassName, size } } });
     const accepted = running(clusterSpec(), storage('slow', '10Gi'));
-    const { spec } = decide(
+    const { spec } = evaluatePolicies(
       input({ accepted, policies: [storage('fast', '5Gi')], claim: clusterSpec({ options: {} }) }),
     );
     assert.deepEqual(spec?.storage, { medium: '', storageClassName: 'slow', size: '10Gi' });
@@ -152,19 +152,20 @@ describe('an existing cluster', () => {
   test('gets a corrected default, even for its volumes, until it is bootstrapped', () => {
     const storage = (storageClassName: string) => policy('disk', { defaults: { storage: { storageClassName } } });
     const accepted = running(clusterSpec(), storage('fsat'));
-    const classIf = (unformed: boolean) =>
-      decide(input({ accepted, unformed, policies: [storage('fast')] })).spec?.storage?.storageClassName;
+    const classIf = (unbootstrapped: boolean) =>
+      evaluatePolicies(input({ accepted, unbootstrapped, policies: [storage('fast')] })).spec?.storage
+        ?.storageClassName;
     assert.deepEqual([classIf(true), classIf(false)], ['fast', 'fsat']);
   });
 
   test('keeps its default 1Gi volumes when a policy sets a smaller size', () => {
     const small = policy('disk', { defaults: { storage: { size: '500Mi' } }, existing: 'Change' });
-    assert.equal(decide(input({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
+    assert.equal(evaluatePolicies(input({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
   });
 
   test('is still rendered if its EtcdQuorum is lost, even if it violates a limit', () => {
     const free = policy('free', { limits: { replicas: [0, 1] } });
-    const { spec, refusal } = decide(input({ exists: true, policies: [free] }));
+    const { spec, refusal } = evaluatePolicies(input({ exists: true, policies: [free] }));
     assert.equal(spec?.replicas, 3);
     assert.equal(refusal?.reason, 'PolicyRefused');
   });
@@ -172,7 +173,7 @@ describe('an existing cluster', () => {
 
 test('Audit mode rejects and changes nothing, but reports what it would do', () => {
   const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
-  const { spec, refusal, compliance, status } = decide(input({ policies: [audit] }));
+  const { spec, refusal, compliance, status } = evaluatePolicies(input({ policies: [audit] }));
   assert.deepEqual([spec, refusal, compliance.status], [clusterSpec(), undefined, 'False']);
   assert.deepEqual(status, {
     matched: ['gold'],

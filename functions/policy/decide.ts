@@ -5,17 +5,17 @@ import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { present } from '../../api/present.ts';
 import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { DEFAULT_VOLUME_SIZE, record } from '../composing/cluster.ts';
-import { type Effective, effectiveSpec, type Gift, WHOLE } from './effective.ts';
-import { judge } from './judge.ts';
-import { isFor } from './match.ts';
+import { asRecord, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
+import { ATOMIC_FIELDS, type EffectiveSpec, effectiveSpec, type PolicyContribution } from './effective.ts';
+import { matchesNamespace } from './match.ts';
+import { findViolations } from './violations.ts';
 
 /** The last accepted state, which is persisted in the EtcdQuorum. */
 export type Accepted = {
   /** The spec as the user wrote it, without `spec.crossplane`, which Crossplane manages. */
   readonly claim: EtcdClusterSpec;
   /** The defaults and patches that the cluster has received from policies. */
-  readonly given: readonly Gift[];
+  readonly given: readonly PolicyContribution[];
 };
 
 export type PolicyInput = {
@@ -30,10 +30,10 @@ export type PolicyInput = {
   /** Whether the cluster was ever bootstrapped. */
   readonly exists: boolean;
   /** Whether it is known never to have been bootstrapped, so that its volumes are empty and can be recreated. */
-  readonly unformed?: boolean;
+  readonly unbootstrapped?: boolean;
 };
 
-export type Verdict = {
+export type PolicyDecision = {
   /** The effective spec for later steps. Undefined if a new cluster is rejected, in which case nothing is created. */
   readonly spec: EtcdClusterSpec | undefined;
   readonly accepted: Accepted | undefined;
@@ -46,24 +46,25 @@ export type Verdict = {
   readonly status: EtcdClusterPolicy;
 };
 
-export const decide = (input: PolicyInput): Verdict => {
+export const evaluatePolicies = (input: PolicyInput): PolicyDecision => {
   const { policies, accepted } = input;
   // The operator ships with a policy, so if there are none, they may have been deleted by mistake or be unreadable.
   if (policies.length === 0) return withoutPolicies(input);
-  const matched = policies.filter((policy) => isFor(policy, input.namespaceLabels));
+  const matched = policies.filter((policy) => matchesNamespace(policy, input.namespaceLabels));
   const enforced = matched.filter(({ spec }) => spec.mode === 'Enforce');
-  const wanted = shape(input, enforced);
-  const refusal = refusalOf(input, enforced, wanted);
-  if (refusal === undefined) return verdict(input, matched, wanted, undefined);
-  if (accepted !== undefined) return verdict(input, matched, lastShape(input, accepted, enforced), refusal);
+  const desired = resolveDesiredSpec(input, enforced);
+  const refusal = findRejection(input, enforced, desired);
+  if (refusal === undefined) return buildDecision(input, matched, desired, undefined);
+  if (accepted !== undefined)
+    return buildDecision(input, matched, resolveLastAccepted(input, accepted, enforced), refusal);
   // If an existing cluster has lost its EtcdQuorum, the last accepted spec is unknown. Render the current one, because
   // the cluster would otherwise be left unmanaged.
-  return verdict(input, matched, input.exists ? wanted : undefined, refusal);
+  return buildDecision(input, matched, input.exists ? desired : undefined, refusal);
 };
 
-type Shape = { readonly accepted: Accepted; readonly effective: Effective };
+type ResolvedSpec = { readonly accepted: Accepted; readonly effective: EffectiveSpec };
 
-const shapeOf = (accepted: Accepted): Shape => ({
+const resolveSpec = (accepted: Accepted): ResolvedSpec => ({
   accepted,
   effective: effectiveSpec(accepted.claim, accepted.given),
 });
@@ -77,30 +78,34 @@ const NOT_AN_EDIT = { replicas: undefined, recovery: undefined, takeover: undefi
 const isEdited = (accepted: Accepted, cluster: EtcdClusterSpec): boolean =>
   !equalJson({ ...accepted.claim, ...NOT_AN_EDIT }, { ...cluster, ...NOT_AN_EDIT });
 
-const giftOf = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy): Gift => ({
+const toContribution = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy): PolicyContribution => ({
   name: metadata.name ?? '',
   order,
   ...present({ defaults, patches }),
 });
 
-const givesSomething = ({ defaults, patches }: Gift): boolean => defaults !== undefined || patches !== undefined;
+const hasDefaultsOrPatches = ({ defaults, patches }: PolicyContribution): boolean =>
+  defaults !== undefined || patches !== undefined;
 
 /** Resolves the desired spec against the policy values that the cluster should have now. */
-const shape = ({ claim: cluster, accepted, unformed }: PolicyInput, enforced: readonly EtcdPolicy[]): Shape => {
-  const gifts = enforced.map(giftOf).filter(givesSomething);
+const resolveDesiredSpec = (
+  { claim: cluster, accepted, unbootstrapped }: PolicyInput,
+  enforced: readonly EtcdPolicy[],
+): ResolvedSpec => {
+  const contributions = enforced.map(toContribution).filter(hasDefaultsOrPatches);
   // A wrong default may be what prevents bootstrap, so the cluster gets the corrected one immediately.
-  if (accepted === undefined || unformed === true) return shapeOf({ claim: cluster, given: gifts });
-  if (isEdited(accepted, cluster)) return keepingVolumes(accepted, { claim: cluster, given: gifts });
+  if (accepted === undefined || unbootstrapped === true) return resolveSpec({ claim: cluster, given: contributions });
+  if (isEdited(accepted, cluster)) return preserveVolumes(accepted, { claim: cluster, given: contributions });
   const changing = enforced.filter(({ spec }) => spec.existing === 'Change').map(({ metadata }) => metadata.name);
   const kept = accepted.given.filter(({ name }) => !changing.includes(name));
-  const given = [...kept, ...gifts.filter(({ name }) => changing.includes(name))];
-  return keepingVolumes(accepted, { claim: cluster, given });
+  const given = [...kept, ...contributions.filter(({ name }) => changing.includes(name))];
+  return preserveVolumes(accepted, { claim: cluster, given });
 };
 
 /** Kubernetes can neither shrink a volume nor change its class, so policy changes never do either. */
-const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
-  const { accepted, effective } = shapeOf(after);
-  const { storageClassName, size = DEFAULT_VOLUME_SIZE } = shapeOf(before).effective.spec.storage ?? {};
+const preserveVolumes = (before: Accepted, after: Accepted): ResolvedSpec => {
+  const { accepted, effective } = resolveSpec(after);
+  const { storageClassName, size = DEFAULT_VOLUME_SIZE } = resolveSpec(before).effective.spec.storage ?? {};
   const storage = effective.spec.storage ?? {};
   const { storageClassName: _, ...rest } = storage;
   const isSmaller = compare(storage.size ?? DEFAULT_VOLUME_SIZE, size) < 0;
@@ -111,67 +116,71 @@ const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
 };
 
 /** Resolves the last accepted spec, for a cluster whose current spec is rejected. */
-const lastShape = (input: PolicyInput, accepted: Accepted, enforced: readonly EtcdPolicy[]): Shape => {
+const resolveLastAccepted = (input: PolicyInput, accepted: Accepted, enforced: readonly EtcdPolicy[]): ResolvedSpec => {
   const unedited = { ...input, claim: accepted.claim };
-  const changed = shape(unedited, enforced);
+  const changed = resolveDesiredSpec(unedited, enforced);
   // The policy change itself may be what is rejected, for example if it removes the default for a required field.
-  return refusalOf(unedited, enforced, changed) === undefined ? changed : shapeOf(accepted);
+  return findRejection(unedited, enforced, changed) === undefined ? changed : resolveSpec(accepted);
 };
 
-const refusalOf = (
+const findRejection = (
   { claim: cluster, accepted, namespace }: PolicyInput,
   enforced: readonly EtcdPolicy[],
-  wanted: Shape,
-): Verdict['refusal'] => {
-  if (wanted.effective.problem !== undefined) return { reason: 'PolicyBroken', message: wanted.effective.problem };
-  const before = accepted === undefined ? undefined : shapeOf(accepted).effective.spec;
+  desired: ResolvedSpec,
+): PolicyDecision['refusal'] => {
+  if (desired.effective.problem !== undefined) return { reason: 'PolicyBroken', message: desired.effective.problem };
+  const before = accepted === undefined ? undefined : resolveSpec(accepted).effective.spec;
   // An unchanged spec cannot add violations, and evaluating the limits is the most expensive part of a reconcile.
   const isChanged = !equalJson(accepted?.claim, cluster);
   const problems = enforced.flatMap(({ metadata, spec: { limits = {} } }) => {
     const refused = isChanged
-      ? judge(limits, 'EtcdCluster', { now: cluster, was: accepted?.claim ?? {}, namespace })
+      ? findViolations(limits, 'EtcdCluster', { now: cluster, was: accepted?.claim ?? {}, namespace })
       : [];
-    const missing = missingFields(limits.required, wanted.effective.spec).filter(
+    const missing = missingFields(limits.required, desired.effective.spec).filter(
       (field) => before === undefined || !missingFields([field], before).includes(field),
     );
-    return sentence(metadata.name, [...refused, ...missing.map((field) => `spec.${field} missing`)]);
+    return describeViolations(metadata.name, [...refused, ...missing.map((field) => `spec.${field} missing`)]);
   });
   if (problems.length === 0) return undefined;
   const kept = accepted === undefined ? '' : ' The cluster keeps its last accepted spec.';
   return { reason: 'PolicyRefused', message: `${problems.join('. ')}.${kept}` };
 };
 
-const sentence = (policy: string | undefined, problems: readonly string[]): string[] =>
+const describeViolations = (policy: string | undefined, problems: readonly string[]): string[] =>
   problems.length === 0 ? [] : [`EtcdPolicy ${policy} does not allow: ${problems.join('; ')}`];
 
 const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec): string[] =>
-  required.filter((field) => field.split('.').reduce((value: unknown, key) => record(value)[key], spec) === undefined);
+  required.filter(
+    (field) => field.split('.').reduce((value: unknown, key) => asRecord(value)[key], spec) === undefined,
+  );
 
 /** The result when no policy exists: nothing is rejected, and the cluster keeps its values from earlier policies. */
-const withoutPolicies = ({ claim: cluster, accepted, unformed }: PolicyInput): Verdict => {
+const withoutPolicies = ({ claim: cluster, accepted, unbootstrapped }: PolicyInput): PolicyDecision => {
   const given = accepted?.given ?? [];
-  const isFree = accepted === undefined || unformed === true;
-  const wanted = isFree ? shapeOf({ claim: cluster, given }) : keepingVolumes(accepted, { claim: cluster, given });
-  const shown = wanted.effective.problem === undefined || accepted === undefined ? wanted : shapeOf(accepted);
+  const canChangeVolumes = accepted === undefined || unbootstrapped === true;
+  const desired = canChangeVolumes
+    ? resolveSpec({ claim: cluster, given })
+    : preserveVolumes(accepted, { claim: cluster, given });
+  const resolved = desired.effective.problem === undefined || accepted === undefined ? desired : resolveSpec(accepted);
   const names = given.map(({ name }) => name).join(', ');
   const kept = names === '' ? '' : ` This cluster keeps the values that it received from these policies: ${names}.`;
   return {
-    spec: shown.effective.spec,
-    accepted: shown.accepted,
+    spec: resolved.effective.spec,
+    accepted: resolved.accepted,
     refusal: undefined,
     compliance: { status: 'Unknown', reason: 'PolicyMissing', message: `No EtcdPolicy exists.${kept}` },
-    status: statusOf([], shown, {}),
+    status: buildStatus([], resolved, {}),
   };
 };
 
-const verdict = (
+const buildDecision = (
   { namespace }: PolicyInput,
   matched: readonly EtcdPolicy[],
-  shown: Shape | undefined,
-  refusal: Verdict['refusal'],
-): Verdict => {
+  resolved: ResolvedSpec | undefined,
+  refusal: PolicyDecision['refusal'],
+): PolicyDecision => {
   const names = matched.map(({ metadata }) => metadata.name ?? '');
-  if (shown === undefined) {
+  if (resolved === undefined) {
     return {
       spec: undefined,
       accepted: undefined,
@@ -181,28 +190,28 @@ const verdict = (
     };
   }
   const violations = byPolicy(matched, ({ spec: { limits = {} } }) => [
-    ...judge(limits, 'EtcdCluster', { now: shown.accepted.claim, was: {}, namespace }),
-    ...missingFields(limits.required, shown.effective.spec).map((field) => `spec.${field} missing`),
+    ...findViolations(limits, 'EtcdCluster', { now: resolved.accepted.claim, was: {}, namespace }),
+    ...missingFields(limits.required, resolved.effective.spec).map((field) => `spec.${field} missing`),
   ]);
-  const sentences = Object.entries(violations).map(
+  const messages = Object.entries(violations).map(
     ([name, problems]) => `EtcdPolicy ${name} does not allow: ${problems}`,
   );
   return {
-    spec: shown.effective.spec,
-    accepted: shown.accepted,
+    spec: resolved.effective.spec,
+    accepted: resolved.accepted,
     refusal,
     compliance:
-      sentences.length === 0
+      messages.length === 0
         ? { status: 'True', reason: 'PolicyKept' }
-        : { status: 'False', reason: 'PolicyViolated', message: `${sentences.join('. ')}.` },
-    status: statusOf(names, shown, { violations, ...awaited(matched, shown) }),
+        : { status: 'False', reason: 'PolicyViolated', message: `${messages.join('. ')}.` },
+    status: buildStatus(names, resolved, { violations, ...pendingChanges(matched, resolved) }),
   };
 };
 
 /** Omits empty fields to keep the user-facing status short. */
-const statusOf = (
+const buildStatus = (
   matched: readonly string[],
-  { effective }: Shape,
+  { effective }: ResolvedSpec,
   more: Partial<EtcdClusterPolicy>,
 ): EtcdClusterPolicy => {
   const maps = Object.entries({ given: effective.origins, ...more }).filter(([, map]) => Object.keys(map).length > 0);
@@ -212,32 +221,36 @@ const statusOf = (
 /** Maps each policy's name to its messages, joined into one line. Policies without messages are omitted. */
 const byPolicy = (
   policies: readonly EtcdPolicy[],
-  say: (policy: EtcdPolicy) => readonly string[],
+  messagesFor: (policy: EtcdPolicy) => readonly string[],
 ): Record<string, string> =>
   Object.fromEntries(
     policies.flatMap((policy) => {
-      const said = say(policy).join('; ');
-      return said === '' ? [] : [[policy.metadata.name ?? '', said]];
+      const message = messagesFor(policy).join('; ');
+      return message === '' ? [] : [[policy.metadata.name ?? '', message]];
     }),
   );
 
 /** The fields that the next spec edit would change, and those that Audit policies would change if enforced. */
-const awaited = (matched: readonly EtcdPolicy[], { accepted, effective }: Shape): Partial<EtcdClusterPolicy> => {
+const pendingChanges = (
+  matched: readonly EtcdPolicy[],
+  { accepted, effective }: ResolvedSpec,
+): Partial<EtcdClusterPolicy> => {
   const differing = (modes: readonly string[]) =>
     byPolicy(
       matched.filter(({ spec }) => modes.includes(spec.mode)),
       (policy) => {
-        const gift = giftOf(policy);
-        const before = accepted.given.find(({ name }) => name === gift.name);
+        const contribution = toContribution(policy);
+        const before = accepted.given.find(({ name }) => name === contribution.name);
         // In steady state the cluster has this policy's values, and comparing specs would double the reconcile time.
-        if (before === undefined ? !givesSomething(gift) : equalJson(before, gift)) return [];
-        const others = accepted.given.filter(({ name }) => name !== gift.name);
-        const next = keepingVolumes(accepted, { claim: accepted.claim, given: [...others, gift] }).effective;
+        if (before === undefined ? !hasDefaultsOrPatches(contribution) : equalJson(before, contribution)) return [];
+        const others = accepted.given.filter(({ name }) => name !== contribution.name);
+        const next = preserveVolumes(accepted, { claim: accepted.claim, given: [...others, contribution] }).effective;
         if (next.problem !== undefined) return [next.problem];
-        const patches = (of: Gift | undefined) => of?.patches?.filter(({ target }) => target !== 'EtcdCluster') ?? [];
+        const patches = (of: PolicyContribution | undefined) =>
+          of?.patches?.filter(({ target }) => target !== 'EtcdCluster') ?? [];
         return [
-          ...differences(effective.spec, next.spec, ''),
-          ...(equalJson(patches(before), patches(gift)) ? [] : ['patches']),
+          ...changedFields(effective.spec, next.spec, ''),
+          ...(equalJson(patches(before), patches(contribution)) ? [] : ['patches']),
         ];
       },
     );
@@ -245,10 +258,10 @@ const awaited = (matched: readonly EtcdPolicy[], { accepted, effective }: Shape)
 };
 
 /** The paths of the fields that differ, such as `resources.limits.memory`. */
-export const differences = (a: unknown, b: unknown, path: string): string[] => {
+export const changedFields = (a: unknown, b: unknown, path: string): string[] => {
   if (equalJson(a, b)) return [];
-  const [left, right] = [record(a), record(b)];
+  const [left, right] = [asRecord(a), asRecord(b)];
   const keys = [...new Set([...Object.keys(left), ...Object.keys(right)])].sort();
-  if (keys.length === 0 || Array.isArray(a) || Array.isArray(b) || WHOLE.includes(path)) return [path];
-  return keys.flatMap((key) => differences(left[key], right[key], path === '' ? key : `${path}.${key}`));
+  if (keys.length === 0 || Array.isArray(a) || Array.isArray(b) || ATOMIC_FIELDS.includes(path)) return [path];
+  return keys.flatMap((key) => changedFields(left[key], right[key], path === '' ? key : `${path}.${key}`));
 };

@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { effectiveSpec, type Gift } from './effective.ts';
+import { effectiveSpec, type PolicyContribution } from './effective.ts';
 import { clusterSpec } from './policy.fixture.ts';
 
-const gift = (name: string, of: Omit<Gift, 'name' | 'order'>, order = 0): Gift => ({ name, order, ...of });
+const contribution = (name: string, of: Omit<PolicyContribution, 'name' | 'order'>, order = 0): PolicyContribution => ({
+  name,
+  order,
+  ...of,
+});
 
 describe('defaults', () => {
   test('are merged into maps key by key, and record which policy set each field', () => {
     const cluster = clusterSpec({ resources: { requests: { cpu: '1' } } });
     const { spec, origins } = effectiveSpec(cluster, [
-      gift('gold', { defaults: { resources: { requests: { cpu: '2', memory: '1Gi' } }, priorityClassName: 'data' } }),
+      contribution('gold', {
+        defaults: { resources: { requests: { cpu: '2', memory: '1Gi' } }, priorityClassName: 'data' },
+      }),
     ]);
     assert.deepEqual(spec.resources, { requests: { cpu: '1', memory: '1Gi' } });
     assert.equal(spec.priorityClassName, 'data');
@@ -19,7 +25,7 @@ describe('defaults', () => {
   test("never mix a policy's certificates with the user's", () => {
     const tls = { client: { serverSecretRef: { name: 'mine' } } };
     const { spec } = effectiveSpec(clusterSpec({ tls }), [
-      gift('bank', {
+      contribution('bank', {
         defaults: {
           tls: {
             client: { certManager: { serverIssuerRef: { name: 'ca' } } },
@@ -33,15 +39,16 @@ describe('defaults', () => {
 
   test('from the policy with the higher order win, and ties go to the later name', () => {
     const repository = (name: string) => ({ defaults: { image: { repository: name } } });
-    const of = (...gifts: Gift[]) => effectiveSpec(clusterSpec(), gifts).spec.image?.repository;
-    assert.equal(of(gift('a', repository('high'), 1), gift('b', repository('low'))), 'high');
-    assert.equal(of(gift('b', repository('later')), gift('a', repository('earlier'))), 'later');
+    const of = (...contributions: PolicyContribution[]) =>
+      effectiveSpec(clusterSpec(), contributions).spec.image?.repository;
+    assert.equal(of(contribution('a', repository('high'), 1), contribution('b', repository('low'))), 'high');
+    assert.equal(of(contribution('b', repository('later')), contribution('a', repository('earlier'))), 'later');
   });
 
   test("never set a request above the user's limit or a limit below the user's request", () => {
     const resources = (cluster: object) =>
       effectiveSpec(clusterSpec({ resources: cluster }), [
-        gift('gold', { defaults: { resources: { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } } } }),
+        contribution('gold', { defaults: { resources: { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } } } }),
       ]).spec.resources;
     assert.deepEqual(resources({ limits: { memory: '512Mi' } }), {
       requests: { memory: '512Mi' },
@@ -55,20 +62,20 @@ describe('defaults', () => {
 
   test('do not modify the input spec', () => {
     const cluster = clusterSpec();
-    effectiveSpec(cluster, [gift('a', { defaults: { nodeSelector: { disk: 'ssd' } } })]);
+    effectiveSpec(cluster, [contribution('a', { defaults: { nodeSelector: { disk: 'ssd' } } })]);
     assert.deepEqual(cluster, clusterSpec());
   });
 });
 
 describe('EtcdCluster patches', () => {
-  const patch = (...operations: NonNullable<Gift['patches']>[number]['operations']) => ({
+  const patch = (...operations: NonNullable<PolicyContribution['patches']>[number]['operations']) => ({
     patches: [{ target: 'EtcdCluster' as const, operations }],
   });
   const add = { op: 'add' as const, path: '/spec/nodeSelector/disk', value: 'nvme' };
 
   test('apply after the defaults, so that a default can create the parent', () => {
     const { spec, origins } = effectiveSpec(clusterSpec(), [
-      gift('a', { defaults: { nodeSelector: {} }, ...patch(add) }),
+      contribution('a', { defaults: { nodeSelector: {} }, ...patch(add) }),
     ]);
     assert.deepEqual(spec.nodeSelector, { disk: 'nvme' });
     assert.equal(origins['nodeSelector.disk'], 'a');
@@ -76,7 +83,7 @@ describe('EtcdCluster patches', () => {
 
   test('apply atomically and report the operation that failed', () => {
     const { spec, problem } = effectiveSpec(clusterSpec(), [
-      gift('a', patch({ op: 'replace', path: '/spec/version', value: '3.6.17' }, add)),
+      contribution('a', patch({ op: 'replace', path: '/spec/version', value: '3.6.17' }, add)),
     ]);
     assert.equal(spec.version, '3.6.16');
     assert.equal(
@@ -87,7 +94,7 @@ describe('EtcdCluster patches', () => {
 
   test('are skipped if a test operation fails', () => {
     const test = { op: 'test' as const, path: '/spec/replicas', value: 5 };
-    const { spec, problem } = effectiveSpec(clusterSpec({ nodeSelector: {} }), [gift('a', patch(test, add))]);
+    const { spec, problem } = effectiveSpec(clusterSpec({ nodeSelector: {} }), [contribution('a', patch(test, add))]);
     assert.deepEqual([spec.nodeSelector, problem], [{}, undefined]);
   });
 
@@ -100,7 +107,7 @@ describe('EtcdCluster patches', () => {
     ['/spec', {}],
   ] as const) {
     test(`may not change ${path}, which only the user controls`, () => {
-      const { problem } = effectiveSpec(clusterSpec(), [gift('a', patch({ op: 'add', path, value }))]);
+      const { problem } = effectiveSpec(clusterSpec(), [contribution('a', patch({ op: 'add', path, value }))]);
       assert.match(problem ?? '', /a patch may not change spec\.[a-z.]+; correct the policy/);
     });
   }

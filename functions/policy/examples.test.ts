@@ -3,32 +3,32 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { record } from '../composing/cluster.ts';
-import { decide } from './decide.ts';
-import { judge } from './judge.ts';
+import { asRecord } from '../composing/cluster.ts';
+import { evaluatePolicies } from './decide.ts';
+import { guide, guideExamples, guideLimits, readExamplePolicies } from './guide.fixture.ts';
 import { LIMITS } from './limits.ts';
-import { examplesInPage, limitsInPage, page, policiesOf } from './page.fixture.ts';
 import { clusterSpec, reconcile } from './policy.fixture.ts';
+import { findViolations } from './violations.ts';
 
 /** Runs the pipeline and gives access to the composed objects by kind. */
-const made = (policies: readonly EtcdPolicy[], cluster: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
+const composeWith = (policies: readonly EtcdPolicy[], cluster: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
   const { desired, conditions } = reconcile({ claim: cluster, policies, namespaceLabels });
-  const objects = Object.values(desired?.resources ?? {}).map(({ resource }) => record(resource));
+  const objects = Object.values(desired?.resources ?? {}).map(({ resource }) => asRecord(resource));
   return {
     conditions,
-    status: record(desired?.composite?.resource).status,
-    specs: (kind: string) => objects.filter((object) => object.kind === kind).map(({ spec }) => record(spec)),
+    status: asRecord(desired?.composite?.resource).status,
+    specs: (kind: string) => objects.filter((object) => object.kind === kind).map(({ spec }) => asRecord(spec)),
   };
 };
 
 /** A minimal spec as the API server stores it. */
-const smallest = { version: '3.6.16', replicas: 3 };
+const minimalSpec = { version: '3.6.16', replicas: 3 };
 
 test('the bank policy gives a minimal cluster TLS, the internal image, and encrypted backups with restore tests', async () => {
-  const { specs } = made(await policiesOf('bank.yaml'), smallest);
+  const { specs } = composeWith(await readExamplePolicies('bank.yaml'), minimalSpec);
   const certificates = specs('EtcdCertificateSet').flatMap((set) => set.certificates as object[]);
   assert.deepEqual(
-    certificates.map((certificate) => record(record(record(certificate).spec).issuerRef).name),
+    certificates.map((certificate) => asRecord(asRecord(asRecord(certificate).spec).issuerRef).name),
     ['etcd-ca', 'etcd-ca', 'etcd-ca', 'etcd-peer-ca'],
   );
   const members = specs('EtcdMember');
@@ -37,56 +37,65 @@ test('the bank policy gives a minimal cluster TLS, the internal image, and encry
     assert.match(JSON.stringify(member), /"image":"registry\.bank\.example\/etcd:v3\.6\.16"/);
   const [schedule] = specs('EtcdSnapshotSchedule');
   assert.deepEqual(schedule?.proof, { every: 24 });
-  assert.deepEqual(record(schedule?.destination).encryption, { keySecretRef: { name: 'backup-keys' } });
+  assert.deepEqual(asRecord(schedule?.destination).encryption, { keySecretRef: { name: 'backup-keys' } });
 });
 
 test('the bank policy rejects unencrypted backups', async () => {
   const destination = { s3: { endpoint: 'https://s3.bank.example', bucket: 'mine' } };
-  const cluster = { ...smallest, backup: { schedule: '0 0 * * *', destination } };
-  const { refusal } = decide({
+  const cluster = { ...minimalSpec, backup: { schedule: '0 0 * * *', destination } };
+  const { refusal } = evaluatePolicies({
     claim: cluster,
     namespace: 'shop',
     namespaceLabels: {},
-    policies: await policiesOf('bank.yaml'),
+    policies: await readExamplePolicies('bank.yaml'),
     accepted: undefined,
     exists: false,
   });
   assert.equal(refusal?.reason, 'PolicyRefused');
-  assert.ok(page.includes(`"${refusal.message}"`), refusal.message);
-  assert.deepEqual(made(await policiesOf('bank.yaml'), cluster).specs('EtcdMember'), []);
+  assert.ok(guide.includes(`"${refusal.message}"`), refusal.message);
+  assert.deepEqual(composeWith(await readExamplePolicies('bank.yaml'), cluster).specs('EtcdMember'), []);
 });
 
 test('a tenant on the free plan gets a small cluster with the status shown in the guide', async () => {
-  const { specs, status } = made(await policiesOf('tenants.yaml'), { ...smallest, replicas: 1 }, { plan: 'free' });
+  const { specs, status } = composeWith(
+    await readExamplePolicies('tenants.yaml'),
+    { ...minimalSpec, replicas: 1 },
+    { plan: 'free' },
+  );
   assert.equal(specs('EtcdMember').length, 1);
   assert.match(JSON.stringify(specs('EtcdMember')), /"limits":\{"memory":"256Mi"\}/);
-  const shown = examplesInPage.find((example) => 'status' in example);
-  assert.deepEqual(record(status).policy, shown.status.policy);
+  const shown = guideExamples.find((example) => 'status' in example);
+  assert.deepEqual(asRecord(status).policy, shown.status.policy);
 });
 
 test('a paid cluster gets more memory when its wave begins, and does not restart again after the last wave', async () => {
-  const [free, paid, next] = (await policiesOf('tenants.yaml')) as [EtcdPolicy, EtcdPolicy, EtcdPolicy];
+  const [free, paid, next] = (await readExamplePolicies('tenants.yaml')) as [EtcdPolicy, EtcdPolicy, EtcdPolicy];
   const input = { claim: clusterSpec(), namespace: 'shop', exists: true };
-  const memory = (verdict: ReturnType<typeof decide>) => verdict.spec?.resources?.limits?.memory;
+  const memory = (verdict: ReturnType<typeof evaluatePolicies>) => verdict.spec?.resources?.limits?.memory;
   const inWave = (wave: string) => ({ ...input, namespaceLabels: { plan: 'paid', wave } });
 
-  const before = decide({ ...inWave('1'), policies: [free, paid], accepted: undefined });
+  const before = evaluatePolicies({ ...inWave('1'), policies: [free, paid], accepted: undefined });
   const policies = [free, paid, next];
-  const changed = decide({ ...inWave('1'), policies, accepted: before.accepted });
-  const waiting = decide({ ...inWave('2'), policies, accepted: before.accepted });
+  const changed = evaluatePolicies({ ...inWave('1'), policies, accepted: before.accepted });
+  const waiting = evaluatePolicies({ ...inWave('2'), policies, accepted: before.accepted });
   assert.deepEqual([before, changed, waiting].map(memory), ['1Gi', '2Gi', '1Gi']);
 
   const merged = structuredClone(paid);
   Object.assign(merged.spec.defaults?.resources?.requests ?? {}, next.spec.defaults?.resources?.requests);
   Object.assign(merged.spec.defaults?.resources?.limits ?? {}, next.spec.defaults?.resources?.limits);
   for (const cluster of [clusterSpec(), clusterSpec({ priorityClassName: 'edited' })]) {
-    const after = decide({ ...inWave('1'), claim: cluster, policies: [free, merged], accepted: changed.accepted });
+    const after = evaluatePolicies({
+      ...inWave('1'),
+      claim: cluster,
+      policies: [free, merged],
+      accepted: changed.accepted,
+    });
     assert.deepEqual(after.spec?.resources, changed.spec?.resources);
   }
 });
 
 test('the small-team policy gives a minimal cluster fast volumes and nightly backups', async () => {
-  const { specs, conditions } = made(await policiesOf('small-team.yaml'), smallest);
+  const { specs, conditions } = composeWith(await readExamplePolicies('small-team.yaml'), minimalSpec);
   assert.equal(conditions.find(({ type }) => type === 'Accepted')?.status, 'True');
   assert.match(JSON.stringify(specs('EtcdMember')[0]), /"storageClassName":"fast"/);
   assert.equal(specs('EtcdSnapshotSchedule')[0]?.schedule, '30 2 * * *');
@@ -95,17 +104,17 @@ test('the small-team policy gives a minimal cluster fast volumes and nightly bac
 test('the table in the guide lists every limit with a matching example', () => {
   const names = [...Object.keys(LIMITS), 'required'];
   assert.deepEqual(
-    limitsInPage.map(({ name }) => name),
+    guideLimits.map(({ name }) => name),
     names,
   );
   assert.deepEqual(
-    limitsInPage.flatMap(({ example }) => Object.keys(example ?? {})),
+    guideLimits.flatMap(({ example }) => Object.keys(example ?? {})),
     names,
   );
 });
 
 test('the guide shows the same warning as the API server', () => {
   const change = { now: { priorityClassName: 'high' }, was: {}, namespace: 'shop' };
-  const [problem] = judge({ priorityClasses: [] }, 'EtcdCluster', change);
-  assert.ok(page.includes(`EtcdPolicy baseline would not allow in mode Enforce: ${problem}\n`), problem);
+  const [problem] = findViolations({ priorityClasses: [] }, 'EtcdCluster', change);
+  assert.ok(guide.includes(`EtcdPolicy baseline would not allow in mode Enforce: ${problem}\n`), problem);
 });

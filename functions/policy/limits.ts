@@ -28,11 +28,11 @@ type Limit = {
 };
 
 /** The values of the optional fields that are set. */
-const given = (...fields: readonly string[]): string =>
+const presentValues = (...fields: readonly string[]): string =>
   `[${fields.join(', ')}].filter(field, field.hasValue()).map(field, string(field.value()))`;
 
 /** Flattens a list of string lists, which Kubernetes 1.30 has no CEL function for. Strings must not contain spaces. */
-const flat = (lists: string): string =>
+const flatten = (lists: string): string =>
   `${lists}.map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')`;
 
 const cluster = (values: Values): ByKind => ({ EtcdCluster: values });
@@ -50,7 +50,7 @@ const STORES: ByKind = {
 };
 
 /** Evaluates the CEL expression `value` for every S3 store in every kind, with the store bound to `store`. */
-const ofStores = (value: string, condition = 'true'): ByKind =>
+const forEachS3Store = (value: string, condition = 'true'): ByKind =>
   Object.fromEntries(
     Object.entries(STORES).map(([kind, stores]) => [
       kind,
@@ -72,14 +72,16 @@ const secretsOfStores = (kind: LimitedKind): Values => {
   const stores = STORES[kind];
   if (stores === undefined) throw new Error(`${kind} has no store`);
   return (spec) =>
-    flat(`${stores(spec)}.map(store, ${given(...SECRETS_OF_STORE.map((secret) => `store.?${secret}.?name`))})`);
+    flatten(
+      `${stores(spec)}.map(store, ${presentValues(...SECRETS_OF_STORE.map((secret) => `store.?${secret}.?name`))})`,
+    );
 };
 
 const secretsOfCluster: Values = (spec) => {
   const named = ['tls.?client.?serverSecretRef', 'tls.?client.?operatorClientSecretRef', 'tls.?peer.?secretRef'];
   const secrets = [...named, 'auth.?rootCredentialsSecretRef'].map((secret) => `${spec}.?${secret}.?name`);
-  const pulling = `${spec}.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')`;
-  return [given(...secrets), pulling, secretsOfStores('EtcdCluster')(spec)].join(' + ');
+  const pullSecrets = `${spec}.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')`;
+  return [presentValues(...secrets), pullSecrets, secretsOfStores('EtcdCluster')(spec)].join(' + ');
 };
 
 const ISSUERS = [
@@ -99,7 +101,7 @@ const nodeLabels: Values = (spec) => {
   const keys = (rules: string): string => `term.?${rules}.orValue([]).map(rule, string(rule.key))`;
   return [
     `${spec}.?nodeSelector.orValue({}).map(key, key)`,
-    ...terms.map((list) => flat(`${list}.map(term, ${keys('matchExpressions')} + ${keys('matchFields')})`)),
+    ...terms.map((list) => flatten(`${list}.map(term, ${keys('matchExpressions')} + ${keys('matchFields')})`)),
   ].join(' + ');
 };
 
@@ -108,16 +110,16 @@ const affinityNamespaces: Values = (spec) => {
   const terms = ['podAffinity', 'podAntiAffinity'].flatMap((kind) => affinityTerms(spec, kind, '', 'podAffinityTerm'));
   const namespaces =
     "term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])";
-  return terms.map((list) => flat(`${list}.map(term, ${namespaces})`)).join(' + ');
+  return terms.map((list) => flatten(`${list}.map(term, ${namespaces})`)).join(' + ');
 };
 
 export const LIMITS: { readonly [Name in LimitName]: Limit } = {
-  versions: { field: 'spec.version', allows: 'versions', values: cluster((spec) => given(`${spec}.?version`)) },
+  versions: { field: 'spec.version', allows: 'versions', values: cluster((spec) => presentValues(`${spec}.?version`)) },
   replicas: {
     field: 'spec.replicas',
     allows: 'patterns',
     values: {
-      EtcdCluster: (spec) => given(`${spec}.?replicas`),
+      EtcdCluster: (spec) => presentValues(`${spec}.?replicas`),
       // A Scale omits replicas if it is 0.
       Scale: (spec) => `[string(${spec}.?replicas.orValue(0))]`,
     },
@@ -125,32 +127,34 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   storageSize: {
     field: 'spec.storage.size',
     allows: 'quantity',
-    values: cluster((spec) => given(`${spec}.?storage.?size`)),
+    values: cluster((spec) => presentValues(`${spec}.?storage.?size`)),
   },
   memory: {
     field: 'spec.resources memory',
     allows: 'quantity',
-    values: cluster((spec) => given(`${spec}.?resources.?requests.?memory`, `${spec}.?resources.?limits.?memory`)),
+    values: cluster((spec) =>
+      presentValues(`${spec}.?resources.?requests.?memory`, `${spec}.?resources.?limits.?memory`),
+    ),
   },
   cpu: {
     field: 'spec.resources cpu',
     allows: 'quantity',
-    values: cluster((spec) => given(`${spec}.?resources.?requests.?cpu`, `${spec}.?resources.?limits.?cpu`)),
+    values: cluster((spec) => presentValues(`${spec}.?resources.?requests.?cpu`, `${spec}.?resources.?limits.?cpu`)),
   },
   storageClasses: {
     field: 'spec.storage.storageClassName',
     allows: 'patterns',
-    values: cluster((spec) => given(`${spec}.?storage.?storageClassName`)),
+    values: cluster((spec) => presentValues(`${spec}.?storage.?storageClassName`)),
   },
   imageRepositories: {
     field: 'spec.image.repository',
     allows: 'patterns',
-    values: cluster((spec) => given(`${spec}.?image.?repository`)),
+    values: cluster((spec) => presentValues(`${spec}.?image.?repository`)),
   },
   priorityClasses: {
     field: 'spec.priorityClassName',
     allows: 'patterns',
-    values: cluster((spec) => given(`${spec}.?priorityClassName`)),
+    values: cluster((spec) => presentValues(`${spec}.?priorityClassName`)),
   },
   tolerations: {
     field: 'spec.tolerations',
@@ -207,23 +211,23 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
       EtcdRestore: secretsOfStores('EtcdRestore'),
     },
   },
-  storeEndpoints: { field: 'S3 endpoint', allows: 'patterns', values: ofStores('store.s3.endpoint') },
+  storeEndpoints: { field: 'S3 endpoint', allows: 'patterns', values: forEachS3Store('store.s3.endpoint') },
   storeIdentities: {
     field: 'S3 identity',
     allows: 'patterns',
-    values: ofStores(
+    values: forEachS3Store(
       "has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node'",
     ),
   },
   serviceAccounts: {
     field: 'S3 ServiceAccount',
     allows: 'patterns',
-    values: ofStores('store.s3.serviceAccountName', 'has(store.s3.serviceAccountName)'),
+    values: forEachS3Store('store.s3.serviceAccountName', 'has(store.s3.serviceAccountName)'),
   },
 };
 
 /** The names of the CEL variables that an expression reads. */
-export type Names = {
+export type CelVariables = {
   readonly now: string;
   /** The spec before the change, whose values are not checked again. Empty for a new object. */
   readonly was: string;
@@ -235,7 +239,7 @@ export type Names = {
  * Builds a CEL expression that lists one message per value that violates the limit. Undefined if the limit does not
  * apply to the kind.
  */
-export const refusals = (name: LimitName, kind: LimitedKind, names: Names): string | undefined => {
+export const violationsExpression = (name: LimitName, kind: LimitedKind, names: CelVariables): string | undefined => {
   const { field, allows, values: byKind } = LIMITS[name];
   const values = byKind[kind];
   if (values === undefined) return undefined;

@@ -3,7 +3,7 @@ import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { parse } from './cel.ts';
 
 /** Builds a CEL expression that tests whether a label selector matches. Both arguments are names of CEL variables. */
-export const matching = (selector: string, labels: string): string => {
+export const selectorExpression = (selector: string, labels: string): string => {
   const has = `rule.key in ${labels}`;
   const listed = `${has} && ${labels}[rule.key] in rule.?values.orValue([])`;
   const byOperator =
@@ -15,7 +15,7 @@ export const matching = (selector: string, labels: string): string => {
   );
 };
 
-const expression = parse(matching('selector', 'labels'));
+const expression = parse(selectorExpression('selector', 'labels'));
 
-export const isFor = (policy: EtcdPolicy, namespaceLabels: { readonly [key: string]: string }): boolean =>
+export const matchesNamespace = (policy: EtcdPolicy, namespaceLabels: { readonly [key: string]: string }): boolean =>
   expression({ selector: policy.spec.match?.namespaces ?? {}, labels: namespaceLabels }) === true;

@@ -3,12 +3,12 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { EFFECTIVE_CLUSTER, record } from '../composing/cluster.ts';
+import { asRecord, EFFECTIVE_SPEC_KEY } from '../composing/cluster.ts';
 import type { Resource, Struct } from '../composing/exchange.ts';
 import { type Fetch, runPipeline, select } from '../run-pipeline.ts';
 import { compose } from '../steps.ts';
 
-export type ClaimInNamespace = {
+export type ClusterInNamespace = {
   readonly name: string;
   readonly namespace: string;
   readonly namespaceLabels: { readonly [key: string]: string };
@@ -30,7 +30,7 @@ export type Rendered = {
 /** `steps` lists the inputs of the Composition's steps in order, and `observed` the objects of a running cluster. */
 export const render = (
   steps: readonly Struct[],
-  { name, namespace, namespaceLabels, spec }: ClaimInNamespace,
+  { name, namespace, namespaceLabels, spec }: ClusterInNamespace,
   policies: readonly EtcdPolicy[],
   observed: Rendered['objects'] = {},
 ): Rendered => {
@@ -51,7 +51,8 @@ export const render = (
   const problem = fatal ?? (refusal?.reason === ('PolicyBroken' satisfies Reason) ? refusal.message : undefined);
   const objects = objectsOf(desired.resources ?? {});
   return {
-    spec: Object.keys(objects).length === 0 ? undefined : (record(context[EFFECTIVE_CLUSTER]).spec as EtcdClusterSpec),
+    spec:
+      Object.keys(objects).length === 0 ? undefined : (asRecord(context[EFFECTIVE_SPEC_KEY]).spec as EtcdClusterSpec),
     objects,
     problems: problem === undefined ? [] : [problem],
     refusal,

@@ -58,18 +58,18 @@ export const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
 export type Identity = { readonly certificate: string; readonly key: string };
-export type Authority = Identity & { readonly subject: string; readonly privateKey: KeyObject };
+export type CertificateAuthority = Identity & { readonly subject: string; readonly privateKey: KeyObject };
 
 const HOUR = 3_600_000;
 
 const altName = (host: string): Buffer =>
   isIPv4(host) ? tlv(0x87, Buffer.from(host.split('.').map(Number))) : tlv(0x82, Buffer.from(host));
 
-export type Wish = {
+export type CertificateOptions = {
   subject: string;
   /** With authentication enabled, etcd uses this as the user name. */
   commonName?: string;
-  issuer?: Authority;
+  issuer?: CertificateAuthority;
   /** Extended key usages. If unset, the extension is omitted. */
   usages?: string[];
   /** May include IPv4 addresses. */
@@ -77,7 +77,7 @@ export type Wish = {
   /** Milliseconds relative to now. */
   notBefore?: number;
   notAfter?: number;
-  authority?: boolean;
+  isCA?: boolean;
   /** Gives the certificate such a public key and a fake RSA signature of the same size. */
   rsa?: PublicRsa;
   /** The maximum number of CAs that may follow this one in a chain. */
@@ -90,40 +90,42 @@ export type Wish = {
   privateKey?: KeyObject;
 };
 
-export const issue = (wish: Wish): Authority => {
-  const { privateKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey } = wish;
+export const issue = (options: CertificateOptions): CertificateAuthority => {
+  const { privateKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey } = options;
   const publicKey = createPublicKey(privateKey);
-  const pathLength = wish.pathLength === undefined ? [] : [tlv(0x02, Buffer.from([wish.pathLength]))];
+  const pathLength = options.pathLength === undefined ? [] : [tlv(0x02, Buffer.from([options.pathLength]))];
   const extensions = [
-    ...(wish.authority === true
+    ...(options.isCA === true
       ? [extension('2.5.29.19', true, sequence(tlv(0x01, Buffer.from([255])), ...pathLength))]
       : []),
-    ...(wish.extensions ?? []),
-    ...(wish.usages === undefined ? [] : [extension('2.5.29.37', false, sequence(...wish.usages.map(oid)))]),
-    ...(wish.dnsNames === undefined ? [] : [extension('2.5.29.17', false, sequence(...wish.dnsNames.map(altName)))]),
+    ...(options.extensions ?? []),
+    ...(options.usages === undefined ? [] : [extension('2.5.29.37', false, sequence(...options.usages.map(oid)))]),
+    ...(options.dnsNames === undefined
+      ? []
+      : [extension('2.5.29.17', false, sequence(...options.dnsNames.map(altName)))]),
   ];
   const now = Date.now();
-  const algorithm = wish.rsa !== undefined ? RSA_SHA256 : wish.sha1 === true ? ECDSA_SHA1 : ECDSA_SHA256;
+  const algorithm = options.rsa !== undefined ? RSA_SHA256 : options.sha1 === true ? ECDSA_SHA1 : ECDSA_SHA256;
   const unsigned = sequence(
     tlv(0xa0, tlv(0x02, Buffer.from([2]))),
-    tlv(0x02, Buffer.concat([Buffer.from([wish.negativeSerial === true ? 0x81 : 1]), randomBytes(8)])),
+    tlv(0x02, Buffer.concat([Buffer.from([options.negativeSerial === true ? 0x81 : 1]), randomBytes(8)])),
     algorithm,
-    name(wish.issuer?.subject ?? wish.subject),
-    sequence(time(now + (wish.notBefore ?? -HOUR)), time(now + (wish.notAfter ?? HOUR))),
-    name(wish.subject, wish.commonName),
-    wish.rsa === undefined ? publicKey.export({ type: 'spki', format: 'der' }) : rsaKey(wish.rsa),
+    name(options.issuer?.subject ?? options.subject),
+    sequence(time(now + (options.notBefore ?? -HOUR)), time(now + (options.notAfter ?? HOUR))),
+    name(options.subject, options.commonName),
+    options.rsa === undefined ? publicKey.export({ type: 'spki', format: 'der' }) : rsaKey(options.rsa),
     ...(extensions.length > 0 ? [tlv(0xa3, sequence(...extensions))] : []),
   );
   const signature =
-    wish.rsa === undefined
-      ? sign(wish.sha1 === true ? 'sha1' : 'sha256', unsigned, wish.issuer?.privateKey ?? privateKey)
-      : Buffer.concat([Buffer.from([1]), randomBytes(wish.rsa.bits / 8 - 1)]);
+    options.rsa === undefined
+      ? sign(options.sha1 === true ? 'sha1' : 'sha256', unsigned, options.issuer?.privateKey ?? privateKey)
+      : Buffer.concat([Buffer.from([1]), randomBytes(options.rsa.bits / 8 - 1)]);
   // There must be no trailing empty line, even if the last line is full, because PEM parsers treat everything before an
   // empty line as headers.
   const lines = (der: Buffer): string => (der.toString('base64').match(/.{1,64}/g) ?? []).join('\n');
   const der = sequence(unsigned, algorithm, tlv(0x03, Buffer.from([0]), signature));
   return {
-    subject: wish.subject,
+    subject: options.subject,
     privateKey,
     certificate: `-----BEGIN CERTIFICATE-----\n${lines(der)}\n-----END CERTIFICATE-----\n`,
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
@@ -133,11 +135,11 @@ export const issue = (wish: Wish): Authority => {
 /** The organization in the subject of all Crossplane certificates: CA, server and client. */
 export const CROSSPLANE = 'Crossplane';
 
-export const crossplaneAuthority = (): Authority => issue({ subject: CROSSPLANE, authority: true });
+export const crossplaneCA = (): CertificateAuthority => issue({ subject: CROSSPLANE, isCA: true });
 
 /** A client certificate as Crossplane issues it, with the same subject as its CA and a different key. */
-export const crossplaneClient = (issuer: Authority, more: Partial<Wish> = {}): Identity =>
+export const crossplaneClient = (issuer: CertificateAuthority, more: Partial<CertificateOptions> = {}): Identity =>
   issue({ subject: CROSSPLANE, issuer, usages: [CLIENT_AUTH], ...more });
 
-export const functionServer = (issuer: Authority, more: Partial<Wish> = {}): Identity =>
+export const functionServer = (issuer: CertificateAuthority, more: Partial<CertificateOptions> = {}): Identity =>
   issue({ subject: 'function-etcd', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'], ...more });

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 /** Why the server rejected a client. Used as the metric's `reason` label. */
-export type Refusal =
+export type RejectionReason =
   | 'NoCertificate'
   | 'ForeignIssuer'
   | 'NotYetValid'
@@ -13,11 +13,11 @@ export type Refusal =
   | 'NoHttp2';
 
 /** Parses the CA certificates in a PEM file. Throws if there are none or if any certificate is malformed. */
-export const authoritiesOf = (pem: string): X509Certificate[] => {
+export const parseCACertificates = (pem: string): X509Certificate[] => {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  const authorities = blocks.map((block) => new X509Certificate(block)).filter(({ ca }) => ca);
-  if (authorities.length === 0) throw new Error('no CA certificate found');
-  return authorities;
+  const trustedCAs = blocks.map((block) => new X509Certificate(block)).filter(({ ca }) => ca);
+  if (trustedCAs.length === 0) throw new Error('no CA certificate found');
+  return trustedCAs;
 };
 
 /**
@@ -27,15 +27,15 @@ export const authoritiesOf = (pem: string): X509Certificate[] => {
  * subject as its CA and no key identifiers. This check does not follow chains, since Crossplane uses no intermediate
  * CAs.
  */
-export const refusalOf = (
+export const verifyClientCertificate = (
   certificate: X509Certificate | undefined,
-  authorities: readonly X509Certificate[],
+  trustedCAs: readonly X509Certificate[],
   now: number,
-): Refusal | undefined => {
+): RejectionReason | undefined => {
   if (certificate === undefined) return 'NoCertificate';
-  const issuers = authorities.filter((ca) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey));
+  const issuers = trustedCAs.filter((ca) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey));
   if (issuers.length === 0) return 'ForeignIssuer';
-  if (!issuers.some((ca) => isWithin(ca, now))) return 'AuthorityExpired';
+  if (!issuers.some((ca) => isValidAt(ca, now))) return 'AuthorityExpired';
   if (now < Date.parse(certificate.validFrom)) return 'NotYetValid';
   if (now > Date.parse(certificate.validTo)) return 'Expired';
   // Node.js exposes extended key usages as `keyUsage`. The standard allows any usage if the extension is missing, but
@@ -44,5 +44,5 @@ export const refusalOf = (
   return undefined;
 };
 
-const isWithin = (certificate: X509Certificate, now: number): boolean =>
+const isValidAt = (certificate: X509Certificate, now: number): boolean =>
   now >= Date.parse(certificate.validFrom) && now <= Date.parse(certificate.validTo);

@@ -22,15 +22,15 @@ export const portOf = (server: Server): number => (server.address() as AddressIn
  * - `/healthz` returns 200 as long as the process responds, since a restart would not help one that is merely unready.
  * - `/readyz` returns 200 if the server can handle calls, and otherwise 503 with the reason.
  */
-export const serveHealth = (address: Address, unready: () => string | undefined): Promise<Server> =>
+export const serveHealth = (address: Address, notReadyReason: () => string | undefined): Promise<Server> =>
   serve(address, (request, response) => {
     const path = request.url?.split('?')[0];
     if (path === '/healthz') {
       response.end('ok\n');
     } else if (path === '/readyz') {
-      const why = unready();
-      response.statusCode = why === undefined ? 200 : 503;
-      response.end(`${why ?? 'ok'}\n`);
+      const reason = notReadyReason();
+      response.statusCode = reason === undefined ? 200 : 503;
+      response.end(`${reason ?? 'ok'}\n`);
     } else {
       response.statusCode = 404;
       response.end('not found: this port serves /healthz and /readyz\n');

@@ -11,10 +11,10 @@ import { pino } from 'pino';
 import { present } from '../../api/present.ts';
 import type { Compose } from '../composing/exchange.ts';
 import {
-  type Authority,
+  type CertificateAuthority,
   CLIENT_AUTH,
   CROSSPLANE,
-  crossplaneAuthority,
+  crossplaneCA,
   crossplaneClient,
   functionServer,
   type Identity,
@@ -31,9 +31,9 @@ const REQUEST = Buffer.from([0x0a, 0x03, 0x0a, 0x01, 0x74]); // meta { tag: "t" 
 
 const echo: Compose = (request) => ({ ...present({ tag: request.tag }), ttlSeconds: 60 });
 
-type Peer = { readonly identity: Identity | undefined; readonly trusts: Authority };
+type Peer = { readonly identity: Identity | undefined; readonly trusts: CertificateAuthority };
 
-const clientOf = (port: number, peer: Peer | 'insecure'): Client =>
+const createClient = (port: number, peer: Peer | 'insecure'): Client =>
   new Client(
     `localhost:${port}`,
     peer === 'insecure'
@@ -55,12 +55,12 @@ const call = (client: Client, version = 'v1', deadlineMs = 60_000): Promise<Buff
       REQUEST,
       new Metadata(),
       { deadline: Date.now() + deadlineMs },
-      (error, answer) => (error === null ? resolve(answer as Buffer) : reject(error)),
+      (error, response) => (error === null ? resolve(response as Buffer) : reject(error)),
     );
   });
 
 const callOnce = async (port: number, peer: Peer | 'insecure', version = 'v1'): Promise<Buffer> => {
-  const client = clientOf(port, peer);
+  const client = createClient(port, peer);
   try {
     return await call(client, version);
   } finally {
@@ -86,7 +86,7 @@ const secretVolume = async () => {
 const linkFiles = async (directory: string): Promise<void> => {
   for (const name of ['ca.crt', 'tls.crt', 'tls.key']) await symlink(join('..data', name), join(directory, name));
 };
-const filesOf = (ca: Authority, server: Identity) => ({
+const certificateFiles = (ca: CertificateAuthority, server: Identity) => ({
   'ca.crt': ca.certificate,
   'tls.crt': server.certificate,
   'tls.key': server.key,
@@ -101,12 +101,12 @@ const allRefusals = async (metrics: Metrics): Promise<number> =>
   Object.values(await refusals(metrics)).reduce((sum: number, each) => sum + (each ?? 0), 0);
 
 /** Resolves when the server has closed the connection, with or without an error. */
-const closedBy = (connection: EventEmitter): Promise<void> =>
+const waitForClose = (connection: EventEmitter): Promise<void> =>
   new Promise((resolve, reject) => {
-    const late = setTimeout(reject, 60_000, new Error('the connection is still open'));
+    const timeout = setTimeout(reject, 60_000, new Error('the connection is still open'));
     connection.on('error', () => {});
     connection.once('close', () => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       resolve();
     });
   });
@@ -137,24 +137,24 @@ const start = async (files: Record<string, string>, compose: Compose = echo, pol
 };
 
 describe('client certificates', () => {
-  const ca = crossplaneAuthority();
-  const otherCa = crossplaneAuthority();
+  const ca = crossplaneCA();
+  const otherCa = crossplaneCA();
   let serving: Awaited<ReturnType<typeof start>>;
   let listener: Listener;
   before(async () => {
-    serving = await start(filesOf(ca, functionServer(ca)));
+    serving = await start(certificateFiles(ca, functionServer(ca)));
     listener = serving.listener;
   });
   after(() => serving.stop());
 
   test("the server accepts Crossplane's certificate, which has its CA's subject and no key identifiers", async () => {
-    const answer = await callOnce(listener.port, { identity: crossplaneClient(ca), trusts: ca });
-    assert.ok(answer.includes(Buffer.from('t')));
+    const response = await callOnce(listener.port, { identity: crossplaneClient(ca), trusts: ca });
+    assert.ok(response.includes(Buffer.from('t')));
   });
 
   test('the server accepts a client from an intermediate CA if ca.crt contains only that CA', async (t) => {
-    const intermediate = issue({ subject: 'team', issuer: ca, authority: true });
-    const other = await start(filesOf(intermediate, functionServer(ca)));
+    const intermediate = issue({ subject: 'team', issuer: ca, isCA: true });
+    const other = await start(certificateFiles(intermediate, functionServer(ca)));
     t.after(() => other.stop());
     await callOnce(other.listener.port, { identity: crossplaneClient(intermediate), trusts: ca });
   });
@@ -206,8 +206,8 @@ describe('certificate files', () => {
       metrics,
     };
     await assert.rejects(listen({ ...serving, directory }), /ENOENT.*ca\.crt.*ENOENT.*tls\.crt.*ENOENT.*tls\.key/);
-    const ca = crossplaneAuthority();
-    const files = { ...filesOf(ca, functionServer(ca)), 'tls.key': functionServer(ca).key };
+    const ca = crossplaneCA();
+    const files = { ...certificateFiles(ca, functionServer(ca)), 'tls.key': functionServer(ca).key };
     for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
     await assert.rejects(listen({ ...serving, directory }), /tls\.key with tls\.crt/);
     await writeFile(join(directory, 'ca.crt'), crossplaneClient(ca).certificate);
@@ -216,12 +216,12 @@ describe('certificate files', () => {
   });
 
   test('the server reloads changed files without a restart and disconnects clients of the old CA', async () => {
-    const old = crossplaneAuthority();
-    const next = crossplaneAuthority();
-    const serving = await start(filesOf(old, functionServer(old)));
-    const before = clientOf(serving.listener.port, { identity: crossplaneClient(old), trusts: old });
+    const old = crossplaneCA();
+    const next = crossplaneCA();
+    const serving = await start(certificateFiles(old, functionServer(old)));
+    const before = createClient(serving.listener.port, { identity: crossplaneClient(old), trusts: old });
     await call(before);
-    await serving.write(filesOf(next, functionServer(next)));
+    await serving.write(certificateFiles(next, functionServer(next)));
     const peer = { identity: crossplaneClient(next), trusts: next };
     await eventually(() => callOnce(serving.listener.port, peer));
     await assert.rejects(call(before), isRefused);
@@ -230,9 +230,9 @@ describe('certificate files', () => {
   });
 
   test('a client of the old CA cannot bypass verification by resuming a TLS session', async () => {
-    const old = crossplaneAuthority();
-    const next = crossplaneAuthority();
-    const serving = await start(filesOf(old, functionServer(old)));
+    const old = crossplaneCA();
+    const next = crossplaneCA();
+    const serving = await start(certificateFiles(old, functionServer(old)));
     const identity = crossplaneClient(old);
     const options = {
       port: serving.listener.port,
@@ -247,20 +247,20 @@ describe('certificate files', () => {
     await once(first, 'secureConnect');
     const session = first.getSession();
     assert.ok(session !== undefined, 'the server issued a session');
-    await serving.write(filesOf(next, functionServer(next)));
+    await serving.write(certificateFiles(next, functionServer(next)));
     await eventually(() => callOnce(serving.listener.port, { identity: crossplaneClient(next), trusts: next }));
     const before = await allRefusals(serving.metrics);
     const second = connectTls({ ...options, session });
-    await closedBy(second);
+    await waitForClose(second);
     assert.equal((await allRefusals(serving.metrics)) - before, 1);
     first.destroy();
     await serving.stop();
   });
 
   test('if the new files are incomplete, the server keeps the old certificates and counts the failure', async () => {
-    const ca = crossplaneAuthority();
-    const serving = await start(filesOf(ca, functionServer(ca)));
-    await serving.write({ ...filesOf(ca, functionServer(ca)), 'tls.key': 'half' });
+    const ca = crossplaneCA();
+    const serving = await start(certificateFiles(ca, functionServer(ca)));
+    await serving.write({ ...certificateFiles(ca, functionServer(ca)), 'tls.key': 'half' });
     await eventually(async () => {
       const metric = await serving.metrics.registry.getSingleMetric('function_certificate_reloads_total')?.get();
       assert.deepEqual(
@@ -273,9 +273,9 @@ describe('certificate files', () => {
   });
 
   test('a server with an expired certificate is not ready', async () => {
-    const ca = crossplaneAuthority();
-    const serving = await start(filesOf(ca, functionServer(ca, { notAfter: -1_000 })));
-    assert.match(serving.listener.unready() ?? '', /certificate expired/);
+    const ca = crossplaneCA();
+    const serving = await start(certificateFiles(ca, functionServer(ca, { notAfter: -1_000 })));
+    assert.match(serving.listener.notReadyReason() ?? '', /certificate expired/);
     await serving.stop();
   });
 });
@@ -298,10 +298,10 @@ describe('server lifecycle', () => {
       if (++calls === 1) throw new TypeError('x is not a function');
       return echo(request);
     });
-    const client = clientOf(listener.port, 'insecure');
-    const answer = (await call(client)).toString('latin1');
-    assert.match(answer, /TypeError: x is not a function/);
-    assert.match(answer, /FunctionDefect/);
+    const client = createClient(listener.port, 'insecure');
+    const response = (await call(client)).toString('latin1');
+    assert.match(response, /TypeError: x is not a function/);
+    assert.match(response, /FunctionDefect/);
     assert.match((await call(client)).toString('latin1'), /t/);
     client.close();
     await listener.drain(100);
@@ -326,9 +326,9 @@ describe('server lifecycle', () => {
       metrics,
     };
     await assert.rejects(listenInsecurely(serving));
-    const ca = crossplaneAuthority();
+    const ca = crossplaneCA();
     const volume = await secretVolume();
-    await volume.write(filesOf(ca, functionServer(ca)));
+    await volume.write(certificateFiles(ca, functionServer(ca)));
     await linkFiles(volume.directory);
     await assert.rejects(listen({ ...serving, directory: volume.directory }), /EADDRINUSE/);
     await rm(volume.directory, { recursive: true });
@@ -338,7 +338,7 @@ describe('server lifecycle', () => {
   test('draining aborts a call that does not finish in time, so that a stuck client cannot keep the process running', async () => {
     const listener = await serveInsecurely(echo);
     const session = connectHttp2(`http://127.0.0.1:${listener.port}`);
-    const closed = closedBy(session);
+    const closed = waitForClose(session);
     const stream = session.request({
       ':method': 'POST',
       ':path': path('v1'),
@@ -356,14 +356,14 @@ describe('server lifecycle', () => {
 
   for (const kind of ['mTLS', 'insecure'] as const) {
     test(`draining closes idle ${kind} connections immediately and accepts no new calls`, async () => {
-      const ca = crossplaneAuthority();
-      const serving = kind === 'mTLS' ? await start(filesOf(ca, functionServer(ca))) : undefined;
+      const ca = crossplaneCA();
+      const serving = kind === 'mTLS' ? await start(certificateFiles(ca, functionServer(ca))) : undefined;
       const listener = serving?.listener ?? (await serveInsecurely(echo));
       const peer = kind === 'mTLS' ? { identity: crossplaneClient(ca), trusts: ca } : 'insecure';
-      const client = clientOf(listener.port, peer);
+      const client = createClient(listener.port, peer);
       await call(client);
       const drained = listener.drain(60_000);
-      assert.equal(listener.unready(), 'stopping');
+      assert.equal(listener.notReadyReason(), 'stopping');
       assert.equal(await drained, 'drained', 'the idle connections were closed before the timeout');
       await assert.rejects(call(client, 'v1', 1_000));
       client.close();

@@ -4,9 +4,9 @@ import { createServer, type TLSSocket } from 'node:tls';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Logger } from 'pino';
 import { present } from '../../api/present.ts';
-import { type Refusal, refusalOf } from './client-certificates.ts';
+import { type RejectionReason, verifyClientCertificate } from './client-certificates.ts';
 import type { Metrics } from './metrics.ts';
-import { type Address, format } from './options.ts';
+import { type Address, formatAddress } from './options.ts';
 import { runFunctionService } from './run-function.ts';
 import type { Run } from './runner.ts';
 import { type Certificates, loadCertificates, watchCertificates } from './server-certificates.ts';
@@ -15,14 +15,14 @@ export type Listener = {
   /** The port that the server listens on, chosen by the OS if the address had port 0. */
   readonly port: number;
   /** Why the server cannot handle calls, or undefined if it is ready. */
-  unready(): string | undefined;
+  notReadyReason(): string | undefined;
   /** Marks the server as not ready. It still handles calls and accepts new connections. */
-  retire(): void;
+  markNotReady(): void;
   /** Stops accepting connections, waits up to `graceMs` for running calls, and closes the remaining connections. */
   drain(graceMs: number): Promise<'drained' | 'broken'>;
 };
 
-type Serving = {
+type ListenerOptions = {
   readonly address: Address;
   readonly run: Run;
   readonly maxReceiveBytes: number;
@@ -36,7 +36,7 @@ type Serving = {
  */
 const CONCURRENT_CALLS = 4;
 
-const grpcServer = ({ run, maxReceiveBytes }: Serving): Server => {
+const grpcServer = ({ run, maxReceiveBytes }: ListenerOptions): Server => {
   const server = new Server({
     'grpc.max_receive_message_length': maxReceiveBytes,
     'grpc.max_send_message_length': -1,
@@ -44,8 +44,8 @@ const grpcServer = ({ run, maxReceiveBytes }: Serving): Server => {
   });
   for (const version of ['v1', 'v1beta1'] as const) {
     server.addService(runFunctionService(version), {
-      RunFunction: (call: { request: Parameters<Run>[0] }, answer: (error: null, bytes: Buffer) => void) => {
-        answer(null, run(call.request));
+      RunFunction: (call: { request: Parameters<Run>[0] }, callback: (error: null, bytes: Buffer) => void) => {
+        callback(null, run(call.request));
       },
     });
   }
@@ -53,24 +53,24 @@ const grpcServer = ({ run, maxReceiveBytes }: Serving): Server => {
 };
 
 /** Serves without TLS, for `crossplane composition render`. Rejects if the server cannot listen on the address. */
-export const listenInsecurely = async (serving: Serving): Promise<Listener> => {
-  const server = grpcServer(serving);
-  const { host = '::', port } = serving.address;
+export const listenInsecurely = async (options: ListenerOptions): Promise<Listener> => {
+  const server = grpcServer(options);
+  const { host = '::', port } = options.address;
   const bound = await new Promise<number>((resolve, reject) => {
-    server.bindAsync(format({ host, port }), ServerCredentials.createInsecure(), (error, actual) => {
+    server.bindAsync(formatAddress({ host, port }), ServerCredentials.createInsecure(), (error, actual) => {
       if (error === null) resolve(actual);
       else reject(error);
     });
   });
-  let retired = false;
+  let isStopping = false;
   return {
     port: bound,
-    unready: () => (retired ? 'stopping' : undefined),
-    retire: () => {
-      retired = true;
+    notReadyReason: () => (isStopping ? 'stopping' : undefined),
+    markNotReady: () => {
+      isStopping = true;
     },
     drain: (graceMs) => {
-      retired = true;
+      isStopping = true;
       return shutDown(server, graceMs);
     },
   };
@@ -78,40 +78,43 @@ export const listenInsecurely = async (serving: Serving): Promise<Listener> => {
 
 const shutDown = (server: Server, graceMs: number): Promise<'drained' | 'broken'> =>
   new Promise((resolve) => {
-    const late = setTimeout(() => {
+    const timeout = setTimeout(() => {
       server.forceShutdown();
       resolve('broken');
     }, graceMs);
     server.tryShutdown((error) => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       resolve(error === undefined ? 'drained' : 'broken');
     });
   });
 
 /**
- * Serves with mutual TLS. grpc-js would reject Crossplane's client certificate (see {@link refusalOf}), so a separate
+ * Serves with mutual TLS. grpc-js would reject Crossplane's client certificate (see {@link verifyClientCertificate}), so a separate
  * TLS server accepts and verifies connections and injects only the valid ones into grpc-js. Rejects if the certificates
  * cannot be read or the server cannot listen on the address.
  */
 export const listen = async (
-  serving: Serving & { readonly directory: string; readonly pollMs?: number },
+  options: ListenerOptions & { readonly directory: string; readonly pollMs?: number },
 ): Promise<Listener> => {
-  const { log, metrics, directory } = serving;
+  const { log, metrics, directory } = options;
   let certificates = await loadCertificates(directory);
-  metrics.certificateEnds(certificates.notAfter);
-  const grpc = grpcServer(serving);
+  metrics.setCertificateExpiry(certificates.notAfter);
+  const grpc = grpcServer(options);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const admitted = new Set<TLSSocket>();
-  let retired = false;
+  let isStopping = false;
 
-  const refusal = (socket: TLSSocket): Refusal | undefined =>
-    refusalOf(socket.getPeerX509Certificate(), certificates.authorities, Date.now()) ??
+  const rejectionReason = (socket: TLSSocket): RejectionReason | undefined =>
+    verifyClientCertificate(socket.getPeerX509Certificate(), certificates.trustedCAs, Date.now()) ??
     (socket.alpnProtocol === 'h2' ? undefined : 'NoHttp2');
 
-  const refuse = (socket: TLSSocket, reason: Refusal, what: string): void => {
-    metrics.refused(reason);
+  const rejectConnection = (socket: TLSSocket, reason: RejectionReason, message: string): void => {
+    metrics.recordRejection(reason);
     const certificate = socket.getPeerX509Certificate();
-    log.warn({ reason, peer: socket.remoteAddress, subject: certificate?.subject, ends: certificate?.validTo }, what);
+    log.warn(
+      { reason, peer: socket.remoteAddress, subject: certificate?.subject, ends: certificate?.validTo },
+      message,
+    );
     socket.destroy();
   };
 
@@ -128,9 +131,9 @@ export const listen = async (
     },
     (socket) => {
       socket.on('error', (error) => log.debug({ err: error, peer: socket.remoteAddress }, 'connection error'));
-      const reason = refusal(socket);
+      const reason = rejectionReason(socket);
       if (reason !== undefined) {
-        refuse(socket, reason, 'rejected client certificate');
+        rejectConnection(socket, reason, 'rejected client certificate');
         return;
       }
       admitted.add(socket);
@@ -140,16 +143,16 @@ export const listen = async (
   );
   server.on('tlsClientError', (error, socket) => {
     // Logged at debug level because port scanners and TCP probes cause this constantly. The metric counts it.
-    metrics.refused('Handshake');
+    metrics.recordRejection('Handshake');
     log.debug({ err: error, peer: socket.remoteAddress }, 'TLS handshake failed');
   });
 
-  const { host, port } = serving.address;
+  const { host, port } = options.address;
   server.listen({ port, ...present({ host }) });
   await once(server, 'listening');
-  let broken: Error | undefined;
+  let listenerError: Error | undefined;
   server.on('error', (error) => {
-    broken = error;
+    listenerError = error;
     log.error({ err: error }, 'listener failed');
   });
 
@@ -160,22 +163,22 @@ export const listen = async (
     try {
       next = await loadCertificates(directory);
     } catch (error) {
-      metrics.reloaded('failed');
+      metrics.recordReload('failed');
       log.error({ err: error, directory }, 'cannot reload certificates; keeping the previous ones');
       return;
     }
     if (!isSame(next, certificates)) {
       certificates = next;
       server.setSecureContext({ cert: next.certificate, key: next.key, minVersion: 'TLSv1.2' });
-      metrics.certificateEnds(next.notAfter);
-      metrics.reloaded('ok');
+      metrics.setCertificateExpiry(next.notAfter);
+      metrics.recordReload('ok');
       log.info({ ends: new Date(next.notAfter).toISOString() }, 'reloaded certificates');
     }
     // Check even if the files are unchanged, because a client certificate can expire while its connection is open.
     for (const socket of admitted) {
-      const reason = refusal(socket);
+      const reason = rejectionReason(socket);
       if (reason !== undefined)
-        refuse(socket, reason, 'closed connection because the client certificate is no longer valid');
+        rejectConnection(socket, reason, 'closed connection because the client certificate is no longer valid');
     }
   };
   watchCertificates(
@@ -183,25 +186,25 @@ export const listen = async (
     () => {
       loading = (loading ?? Promise.resolve()).then(reload);
     },
-    { signal: stop.signal, ...present({ pollMs: serving.pollMs }) },
+    { signal: stop.signal, ...present({ pollMs: options.pollMs }) },
   );
 
   return {
     port: (server.address() as AddressInfo).port,
-    unready: () => {
-      if (retired) return 'stopping';
-      if (broken !== undefined) return `the listener failed: ${broken.message}`;
+    notReadyReason: () => {
+      if (isStopping) return 'stopping';
+      if (listenerError !== undefined) return `the listener failed: ${listenerError.message}`;
       if (!server.listening) return 'not listening';
       if (Date.now() > certificates.notAfter) {
         return `the server certificate expired at ${new Date(certificates.notAfter).toISOString()}`;
       }
       return undefined;
     },
-    retire: () => {
-      retired = true;
+    markNotReady: () => {
+      isStopping = true;
     },
     drain: async (graceMs) => {
-      retired = true;
+      isStopping = true;
       stop.abort();
       server.close();
       injector.drain(graceMs);
@@ -215,5 +218,5 @@ export const listen = async (
 const isSame = (a: Certificates, b: Certificates): boolean =>
   a.certificate === b.certificate &&
   a.key === b.key &&
-  a.authorities.map(({ fingerprint256 }) => fingerprint256).join() ===
-    b.authorities.map(({ fingerprint256 }) => fingerprint256).join();
+  a.trustedCAs.map(({ fingerprint256 }) => fingerprint256).join() ===
+    b.trustedCAs.map(({ fingerprint256 }) => fingerprint256).join();

@@ -9,30 +9,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { crossplaneAuthority, functionServer } from './certificates.fixture.ts';
+import { crossplaneCA, functionServer } from './certificates.fixture.ts';
 
 const main = join(import.meta.dirname, 'main.ts');
 /** The server normally starts in half a second, but can take 20 s on a busy machine. */
-const PATIENCE_MS = 120_000;
-const ANYWHERE = ['--address=127.0.0.1:0', '--health-address=127.0.0.1:0', '--metrics-address=127.0.0.1:0'];
+const TIMEOUT_MS = 120_000;
+const EPHEMERAL_PORTS = ['--address=127.0.0.1:0', '--health-address=127.0.0.1:0', '--metrics-address=127.0.0.1:0'];
 
 const run = (args: string[], environment: NodeJS.ProcessEnv = {}): ChildProcessWithoutNullStreams => {
   const { TLS_SERVER_CERTS_DIR: _, ...inherited } = process.env;
   return spawn(process.execPath, [main, ...args], { env: { ...inherited, ...environment }, stdio: 'pipe' });
 };
 
-const ended = async (
+const waitForExit = async (
   child: ChildProcessWithoutNullStreams,
 ): Promise<{ code: number | null; out: string; err: string }> => {
   const [out, err] = [text(child.stdout), text(child.stderr)];
-  const [code] = (await once(child, 'close', { signal: AbortSignal.timeout(PATIENCE_MS) })) as [number | null];
+  const [code] = (await once(child, 'close', { signal: AbortSignal.timeout(TIMEOUT_MS) })) as [number | null];
   return { code, out: await out, err: await err };
 };
 
 type Line = { msg: string; healthPort: number; metricsPort: number; port: number; clientCertificates: string };
 
 /** Waits for the log line that lists the server's ports. */
-const started = async (child: ChildProcessWithoutNullStreams): Promise<Line> => {
+const waitForStart = async (child: ChildProcessWithoutNullStreams): Promise<Line> => {
   let written = '';
   for await (const chunk of child.stdout.iterator({ destroyOnReturn: false })) {
     written += String(chunk);
@@ -44,7 +44,7 @@ const started = async (child: ChildProcessWithoutNullStreams): Promise<Line> => 
 
 const certificateDirectory = async (): Promise<string> => {
   const directory = await mkdtemp(join(tmpdir(), 'function-main-'));
-  const ca = crossplaneAuthority();
+  const ca = crossplaneCA();
   const server = functionServer(ca);
   await writeFile(join(directory, 'ca.crt'), ca.certificate);
   await writeFile(join(directory, 'tls.crt'), server.certificate);
@@ -53,13 +53,13 @@ const certificateDirectory = async (): Promise<string> => {
 };
 
 test('without a certificate directory the server does not start and names the flag for it', async () => {
-  const { code, err } = await ended(run(ANYWHERE));
+  const { code, err } = await waitForExit(run(EPHEMERAL_PORTS));
   assert.equal(code, 2);
   assert.match(err, /no certificates: set --tls-certs-dir or TLS_SERVER_CERTS_DIR/);
 });
 
 test('if the certificate directory does not exist, the server exits with code 1 and names the missing file', async () => {
-  const { code, out } = await ended(run([...ANYWHERE, '--tls-certs-dir=/does/not/exist']));
+  const { code, out } = await waitForExit(run([...EPHEMERAL_PORTS, '--tls-certs-dir=/does/not/exist']));
   assert.equal(code, 1);
   assert.match(out, /cannot serve functions on 127\.0\.0\.1:0: .*\/does\/not\/exist\/ca\.crt/);
 });
@@ -69,7 +69,7 @@ for (const flag of ['--address', '--health-address', '--metrics-address']) {
     const taken = createServer().listen(0, '127.0.0.1');
     await once(taken, 'listening');
     const { port } = taken.address() as AddressInfo;
-    const { code, out } = await ended(run(['--insecure', ...ANYWHERE, `${flag}=127.0.0.1:${port}`]));
+    const { code, out } = await waitForExit(run(['--insecure', ...EPHEMERAL_PORTS, `${flag}=127.0.0.1:${port}`]));
     taken.close();
     assert.equal(code, 1);
     assert.match(out, new RegExp(`cannot serve [a-z]+ on 127\\.0\\.0\\.1:${port}`));
@@ -83,14 +83,14 @@ for (const [how, args, environment] of [
 ] as const) {
   test(`the server uses the certificates from ${how}, requires client certificates, and exits with code 0 on SIGTERM`, async () => {
     const directory = await certificateDirectory();
-    const child = run([...ANYWHERE, ...args(directory)], environment(directory));
-    const line = await started(child);
+    const child = run([...EPHEMERAL_PORTS, ...args(directory)], environment(directory));
+    const line = await waitForStart(child);
     assert.equal(line.clientCertificates, 'required');
     const ready = await fetch(`http://127.0.0.1:${line.healthPort}/readyz`);
     assert.equal(ready.status, 200);
     assert.equal((await fetch(`http://127.0.0.1:${line.healthPort}/healthz`)).status, 200);
     assert.match(await (await fetch(`http://127.0.0.1:${line.metricsPort}/metrics`)).text(), /function_run_seconds/);
-    const end = ended(child);
+    const end = waitForExit(child);
     child.kill('SIGTERM');
     assert.equal((await end).code, 0);
     await rm(directory, { recursive: true });
@@ -98,20 +98,20 @@ for (const [how, args, environment] of [
 }
 
 test('after SIGTERM the server is unready but still responds, and a second signal stops it immediately', async () => {
-  const child = run(['--insecure', ...ANYWHERE, '--linger-seconds=600']);
-  const line = await started(child);
-  const end = ended(child);
+  const child = run(['--insecure', ...EPHEMERAL_PORTS, '--linger-seconds=600']);
+  const line = await waitForStart(child);
+  const end = waitForExit(child);
   child.kill('SIGTERM');
   const health = `http://127.0.0.1:${line.healthPort}/readyz`;
   for (;;) {
-    const answer = await fetch(health, { signal: AbortSignal.timeout(PATIENCE_MS) });
-    if (answer.status === 503) {
-      assert.equal(await answer.text(), 'stopping\n');
+    const response = await fetch(health, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    if (response.status === 503) {
+      assert.equal(await response.text(), 'stopping\n');
       break;
     }
   }
   const session = connect(`http://127.0.0.1:${line.port}`);
-  await once(session, 'remoteSettings', { signal: AbortSignal.timeout(PATIENCE_MS) });
+  await once(session, 'remoteSettings', { signal: AbortSignal.timeout(TIMEOUT_MS) });
   session.close();
   child.kill('SIGTERM');
   assert.equal((await end).code, 0);
@@ -123,7 +123,7 @@ test('for an invalid flag or value, the server exits with code 2 and prints the 
     [['--insecure', '--address=9443'], /--address is "9443"; expected host:port/],
     [['--insecure', '--max-recv-message-size=0'], /--max-recv-message-size is "0"/],
   ] as const) {
-    const { code, err } = await ended(run([...args]));
+    const { code, err } = await waitForExit(run([...args]));
     assert.equal(code, 2);
     assert.match(err, message);
     assert.match(err, /--tls-certs-dir/);

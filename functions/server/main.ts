@@ -4,14 +4,14 @@ import { compose } from '../steps.ts';
 import { portOf, serveHealth, serveMetrics } from './health.ts';
 import { listen, listenInsecurely } from './listener.ts';
 import { createMetrics } from './metrics.ts';
-import { format, type Options, optionsOf, USAGE, UsageError } from './options.ts';
+import { formatAddress, type Options, parseOptions, USAGE, UsageError } from './options.ts';
 import { createRunner } from './runner.ts';
 import { selfCheck } from './self-check.ts';
 
 const serve = async (options: Options): Promise<void> => {
   const log = pino({ level: options.debug ? 'debug' : 'info', base: null, timestamp: pino.stdTimeFunctions.isoTime });
   const metrics = createMetrics();
-  const serving = {
+  const listenerOptions = {
     address: options.address,
     run: createRunner(compose, log, metrics),
     maxReceiveBytes: options.maxReceiveBytes,
@@ -37,13 +37,15 @@ const serve = async (options: Options): Promise<void> => {
   }
 
   const { certificates } = options;
-  const listener = await bind(`functions on ${format(options.address)}`, () =>
-    certificates === undefined ? listenInsecurely(serving) : listen({ ...serving, directory: certificates }),
+  const listener = await bind(`functions on ${formatAddress(options.address)}`, () =>
+    certificates === undefined
+      ? listenInsecurely(listenerOptions)
+      : listen({ ...listenerOptions, directory: certificates }),
   );
-  const health = await bind(`health on ${format(options.healthAddress)}`, () =>
-    serveHealth(options.healthAddress, listener.unready),
+  const health = await bind(`health on ${formatAddress(options.healthAddress)}`, () =>
+    serveHealth(options.healthAddress, listener.notReadyReason),
   );
-  const scrape = await bind(`metrics on ${format(options.metricsAddress)}`, () =>
+  const metricsServer = await bind(`metrics on ${formatAddress(options.metricsAddress)}`, () =>
     serveMetrics(options.metricsAddress, metrics.registry),
   );
   let endLinger: (() => void) | undefined;
@@ -55,7 +57,7 @@ const serve = async (options: Options): Promise<void> => {
     const { promise: lingered, resolve } = Promise.withResolvers<void>();
     endLinger = resolve;
     log.info({ signal, lingerMs: options.lingerMs, drainMs: options.drainMs }, 'stopping');
-    listener.retire();
+    listener.markNotReady();
     // Crossplane terminates the old revision's Pods before the new ones are serving and keeps using its connections to
     // them until then, so keep handling calls for a while.
     setTimeout(resolve, options.lingerMs).unref();
@@ -75,7 +77,7 @@ const serve = async (options: Options): Promise<void> => {
     {
       port: listener.port,
       healthPort: portOf(health),
-      metricsPort: portOf(scrape),
+      metricsPort: portOf(metricsServer),
       clientCertificates: certificates === undefined ? 'not checked' : 'required',
     },
     certificates === undefined ? 'serving functions to EVERY client, without TLS (--insecure)' : 'serving functions',
@@ -83,7 +85,7 @@ const serve = async (options: Options): Promise<void> => {
 };
 
 try {
-  const options = optionsOf(process.argv.slice(2), process.env);
+  const options = parseOptions(process.argv.slice(2), process.env);
   if (options === 'help') process.stdout.write(USAGE);
   else await serve(options);
 } catch (error) {

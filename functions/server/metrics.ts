@@ -8,19 +8,19 @@ import registerStartTime from 'prom-client/lib/metrics/processStartTime.js';
 import Registry from 'prom-client/lib/registry.js';
 import type { Severity } from '../composing/exchange.ts';
 import type { StepName } from '../steps.ts';
-import type { Refusal } from './client-certificates.ts';
+import type { RejectionReason } from './client-certificates.ts';
 
 /** The outcome of a call: success (`ok`), a fatal result from the step (`fatal`), or a bug (`defect`). */
 export type Outcome = 'ok' | 'fatal' | 'defect';
 
 export type Metrics = {
   readonly registry: RegistryType;
-  ran(step: StepName | 'none', outcome: Outcome, seconds: number): void;
-  result(step: StepName | 'none', severity: Severity): void;
-  refused(reason: Refusal | 'Handshake'): void;
-  reloaded(outcome: 'ok' | 'failed'): void;
+  recordCall(step: StepName | 'none', outcome: Outcome, seconds: number): void;
+  recordResult(step: StepName | 'none', severity: Severity): void;
+  recordRejection(reason: RejectionReason | 'Handshake'): void;
+  recordReload(outcome: 'ok' | 'failed'): void;
   /** `at` is in milliseconds since the epoch. */
-  certificateEnds(at: number): void;
+  setCertificateExpiry(at: number): void;
 };
 
 export const createMetrics = (): Metrics => {
@@ -59,10 +59,10 @@ export const createMetrics = (): Metrics => {
   });
   return {
     registry,
-    ran: (step, outcome, seconds) => run.observe({ step, outcome }, seconds),
-    result: (step, severity) => results.inc({ step, severity }),
-    refused: (reason) => refusals.inc({ reason }),
-    reloaded: (outcome) => reloads.inc({ outcome }),
-    certificateEnds: (at) => expiry.set(at / 1000),
+    recordCall: (step, outcome, seconds) => run.observe({ step, outcome }, seconds),
+    recordResult: (step, severity) => results.inc({ step, severity }),
+    recordRejection: (reason) => refusals.inc({ reason }),
+    recordReload: (outcome) => reloads.inc({ outcome }),
+    setCertificateExpiry: (at) => expiry.set(at / 1000),
   };
 };

@@ -36,7 +36,7 @@ export const USAGE = `function-etcd: composition functions for EtcdCluster, serv
 `;
 
 /** Parses the command line, returning `help` for `--help`. Throws {@link UsageError}. */
-export const optionsOf = (args: readonly string[], environment: NodeJS.ProcessEnv): Options | 'help' => {
+export const parseOptions = (args: readonly string[], environment: NodeJS.ProcessEnv): Options | 'help' => {
   const values = parse(args);
   if (values.help === true) return 'help';
   const directory =
@@ -50,12 +50,13 @@ export const optionsOf = (args: readonly string[], environment: NodeJS.ProcessEn
   }
   return {
     certificates: insecure ? undefined : directory,
-    address: addressOf('--address', values.address),
-    healthAddress: addressOf('--health-address', values['health-address']),
-    metricsAddress: addressOf('--metrics-address', values['metrics-address']),
-    maxReceiveBytes: whole('--max-recv-message-size', values['max-recv-message-size'], 1, MAX_MESSAGE_MB) * 1024 * 1024,
-    lingerMs: whole('--linger-seconds', values['linger-seconds'], 0, 3600) * 1000,
-    drainMs: whole('--drain-seconds', values['drain-seconds'], 1, 3600) * 1000,
+    address: parseAddress('--address', values.address),
+    healthAddress: parseAddress('--health-address', values['health-address']),
+    metricsAddress: parseAddress('--metrics-address', values['metrics-address']),
+    maxReceiveBytes:
+      parseInteger('--max-recv-message-size', values['max-recv-message-size'], 1, MAX_MESSAGE_MB) * 1024 * 1024,
+    lingerMs: parseInteger('--linger-seconds', values['linger-seconds'], 0, 3600) * 1000,
+    drainMs: parseInteger('--drain-seconds', values['drain-seconds'], 1, 3600) * 1000,
     debug: values.debug === true,
   };
 };
@@ -88,7 +89,7 @@ const parse = (args: readonly string[]) => {
 };
 
 /** Parses `:9443`, `127.0.0.1:9443` or `[::1]:9443`. Without a host, the server listens on all interfaces. */
-const addressOf = (flag: string, text: string): Address => {
+const parseAddress = (flag: string, text: string): Address => {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]*)):(\d{1,5})$/.exec(text);
   const port = Number(match?.[3]);
   if (match === null || port > 65535) {
@@ -97,13 +98,13 @@ const addressOf = (flag: string, text: string): Address => {
   return { host: match[1] ?? (match[2] || undefined), port };
 };
 
-const whole = (flag: string, text: string, smallest: number, largest: number): number => {
+const parseInteger = (flag: string, text: string, min: number, max: number): number => {
   const number = Number(text);
-  if (!Number.isInteger(number) || number < smallest || number > largest) {
-    throw new UsageError(`${flag} is ${JSON.stringify(text)}; expected an integer from ${smallest} to ${largest}`);
+  if (!Number.isInteger(number) || number < min || number > max) {
+    throw new UsageError(`${flag} is ${JSON.stringify(text)}; expected an integer from ${min} to ${max}`);
   }
   return number;
 };
 
-export const format = ({ host, port }: Address): string =>
+export const formatAddress = ({ host, port }: Address): string =>
   `${host === undefined ? '' : host.includes(':') ? `[${host}]` : host}:${port}`;

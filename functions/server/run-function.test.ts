@@ -130,15 +130,15 @@ test('any JSON object survives decoding and encoding unchanged', () => {
 
 test('a key named __proto__ is dropped, so that it cannot supply values for missing keys', () => {
   const object = { __pr0to__: { spec: 'x' }, kind: 'K' };
-  const honest = sent({ input: object, observed: { resources: { __pr0to__: { resource: object } } } });
-  const request = decodeRequest(Buffer.from(honest.toString('latin1').replaceAll('pr0to', 'proto'), 'latin1'));
+  const encoded = sent({ input: object, observed: { resources: { __pr0to__: { resource: object } } } });
+  const request = decodeRequest(Buffer.from(encoded.toString('latin1').replaceAll('pr0to', 'proto'), 'latin1'));
   assert.deepEqual(request.input, { kind: 'K' });
   assert.deepEqual(request.observed?.resources, {});
 });
 
 test('a truncated request is rejected', () => {
-  const whole = sent({ meta: { tag: 't' }, input: { kind: 'Members' } });
-  assert.throws(() => decodeRequest(whole.subarray(0, -1)), RangeError);
+  const complete = sent({ meta: { tag: 't' }, input: { kind: 'Members' } });
+  assert.throws(() => decodeRequest(complete.subarray(0, -1)), RangeError);
 });
 
 test('objects nested 30 levels deep are decoded, but 100 levels are rejected to protect the stack', () => {

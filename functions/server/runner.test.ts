@@ -12,7 +12,10 @@ import { createRunner, MAX_RESPONSE } from './runner.ts';
 const log = pino({ level: 'silent' });
 
 /** Runs a `Members` request as the listener would, including deserialization. */
-const answerTo = (spec: object, step = compose): { readonly bytes: number; readonly refused: string | undefined } => {
+const callMembersStep = (
+  spec: object,
+  step = compose,
+): { readonly bytes: number; readonly refused: string | undefined } => {
   const cluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name: 'demo', namespace: 'a' }, spec };
   const message = RunFunctionRequest.fromJSON({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
@@ -21,10 +24,10 @@ const answerTo = (spec: object, step = compose): { readonly bytes: number; reado
   const request = runFunctionService('v1').RunFunction?.requestDeserialize(
     Buffer.from(RunFunctionRequest.encode(message).finish()),
   );
-  const answer = createRunner(step, log, createMetrics())(request);
-  const { results } = RunFunctionResponse.decode(answer);
+  const response = createRunner(step, log, createMetrics())(request);
+  const { results } = RunFunctionResponse.decode(response);
   const fatal = results.find(({ severity }) => severity === Severity.SEVERITY_FATAL);
-  return { bytes: answer.length, refused: fatal && `${fatal.reason}: ${fatal.message}` };
+  return { bytes: response.length, refused: fatal && `${fatal.reason}: ${fatal.message}` };
 };
 
 const annotated = (characters: number) => ({
@@ -34,26 +37,26 @@ const annotated = (characters: number) => ({
 });
 
 test('nine members with the longest annotations that the XRD allows fit in a response', () => {
-  const { bytes, refused } = answerTo(annotated(32_768));
+  const { bytes, refused } = callMembersStep(annotated(32_768));
   assert.equal(refused, undefined);
   assert.ok(bytes < MAX_RESPONSE / 2, `${bytes} bytes leave room for the other steps`);
 });
 
 test('a longer spec is rejected before it is copied, naming the field to shorten', () => {
-  const { bytes, refused = '' } = answerTo(annotated(1_300_000));
+  const { bytes, refused = '' } = callMembersStep(annotated(1_300_000));
   assert.match(refused, /^Unrenderable: .*shorten spec\.additionalMetadata \(13\d{5} characters\)$/);
   assert.ok(bytes < 2_000);
 });
 
 test('an oversized request is rejected without being decoded', () => {
-  const { bytes, refused = '' } = answerTo(annotated(MAX_REQUEST), () => assert.fail('no step may run'));
+  const { bytes, refused = '' } = callMembersStep(annotated(MAX_REQUEST), () => assert.fail('no step may run'));
   assert.match(refused, /^TooLarge: The request .*Shorten the spec/);
   assert.ok(bytes < 2_000);
 });
 
 test('a response that is too large for Crossplane is replaced with a fatal result', () => {
   const resource = { text: 'x'.repeat(MAX_RESPONSE) };
-  const { bytes, refused = '' } = answerTo({}, () => ({ desired: { resources: { one: { resource } } } }));
+  const { bytes, refused = '' } = callMembersStep({}, () => ({ desired: { resources: { one: { resource } } } }));
   assert.match(refused, /^TooLarge: The response .*Shorten the spec/);
   assert.ok(bytes < 2_000);
 });

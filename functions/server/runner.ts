@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
-import { record } from '../composing/cluster.ts';
+import { asRecord } from '../composing/cluster.ts';
 import type { Compose, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
-import { refuse } from '../composing/response.ts';
+import { respondFatal } from '../composing/response.ts';
 import { stepOf } from '../steps.ts';
 import type { Metrics } from './metrics.ts';
 import { encodeResponse, MAX_REQUEST, type Oversized } from './run-function.ts';
@@ -13,27 +13,27 @@ export type Run = (request: RunFunctionRequest | Oversized) => Buffer;
 export const MAX_RESPONSE = 3 * 1024 * 1024;
 
 /** Fails only this composite resource. The response has no objects, since a fatal result makes Crossplane skip them. */
-const tooLarge = (what: 'request' | 'response', bytes: number, most: number): RunFunctionResponse => ({
+const tooLarge = (what: 'request' | 'response', bytes: number, limit: number): RunFunctionResponse => ({
   results: [
     {
       severity: 'Fatal',
       reason: 'TooLarge',
       message:
-        `The ${what} for this resource is ${bytes} bytes, above function-etcd's limit of ${most}, so Crossplane changed nothing. ` +
+        `The ${what} for this resource is ${bytes} bytes, above function-etcd's limit of ${limit}, so Crossplane changed nothing. ` +
         'Shorten the spec: its annotations, affinity and tolerations are copied to every member.',
     },
   ],
 });
 
-type Answer = { readonly response: RunFunctionResponse; readonly bytes: Buffer };
+type EncodedResponse = { readonly response: RunFunctionResponse; readonly bytes: Buffer };
 
-const encoded = (response: RunFunctionResponse): Answer => ({ response, bytes: encodeResponse(response) });
+const encoded = (response: RunFunctionResponse): EncodedResponse => ({ response, bytes: encodeResponse(response) });
 
-const answerTo = (received: RunFunctionRequest | Oversized, compose: Compose): Answer => {
+const handleRequest = (received: RunFunctionRequest | Oversized, compose: Compose): EncodedResponse => {
   if ('requestBytes' in received) return encoded(tooLarge('request', received.requestBytes, MAX_REQUEST));
-  const answer = encoded(compose({ ...received, calledAt: Date.now() }));
-  const { length } = answer.bytes;
-  return length > MAX_RESPONSE ? encoded(tooLarge('response', length, MAX_RESPONSE)) : answer;
+  const reply = encoded(compose({ ...received, calledAt: Date.now() }));
+  const { length } = reply.bytes;
+  return length > MAX_RESPONSE ? encoded(tooLarge('response', length, MAX_RESPONSE)) : reply;
 };
 
 export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): Run => {
@@ -41,18 +41,18 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
     const started = performance.now();
     const request = 'requestBytes' in received ? {} : received;
     const step = stepOf(request) ?? 'none';
-    let answer: Answer;
-    let defect = false;
+    let reply: EncodedResponse;
+    let isDefect = false;
     try {
-      answer = answerTo(received, compose);
+      reply = handleRequest(received, compose);
     } catch (error) {
       // With a fatal result, Crossplane changes nothing and shows the message on the resource. A gRPC error would be
       // less informative.
-      defect = true;
+      isDefect = true;
       const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-      log.error({ err: error, step, ...clusterIn(request) }, 'step failed because of a bug in function-etcd');
-      answer = encoded(
-        refuse(
+      log.error({ err: error, step, ...clusterLogFields(request) }, 'step failed because of a bug in function-etcd');
+      reply = encoded(
+        respondFatal(
           request,
           'FunctionDefect',
           `Step ${step} failed because of a bug in function-etcd, so Crossplane changed nothing. ` +
@@ -60,23 +60,23 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
         ),
       );
     }
-    const { response, bytes } = answer;
+    const { response, bytes } = reply;
     const fatal = response.results?.some(({ severity }) => severity === 'Fatal') ?? false;
     const seconds = (performance.now() - started) / 1000;
-    metrics.ran(step, defect ? 'defect' : fatal ? 'fatal' : 'ok', seconds);
+    metrics.recordCall(step, isDefect ? 'defect' : fatal ? 'fatal' : 'ok', seconds);
     for (const { severity, message, reason } of response.results ?? []) {
-      metrics.result(step, severity);
-      if (!defect) log.warn({ step, severity, reason, ...clusterIn(request) }, message);
+      metrics.recordResult(step, severity);
+      if (!isDefect) log.warn({ step, severity, reason, ...clusterLogFields(request) }, message);
     }
     log.debug(
-      { step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...clusterIn(request) },
+      { step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...clusterLogFields(request) },
       'handled call',
     );
     return bytes;
   };
 };
 
-const clusterIn = (request: RunFunctionRequest): { namespace: unknown; name: unknown } => {
-  const { namespace, name } = record(record(request.observed?.composite?.resource).metadata);
+const clusterLogFields = (request: RunFunctionRequest): { namespace: unknown; name: unknown } => {
+  const { namespace, name } = asRecord(asRecord(request.observed?.composite?.resource).metadata);
   return { namespace, name };
 };

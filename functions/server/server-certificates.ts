@@ -3,14 +3,14 @@ import { type FSWatcher, watch } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { authoritiesOf } from './client-certificates.ts';
+import { parseCACertificates } from './client-certificates.ts';
 
 /** The contents of a certificate directory, loaded together so that the key matches the certificate. */
 export type Certificates = {
   readonly certificate: string;
   readonly key: string;
   /** The CAs that may sign client certificates. */
-  readonly authorities: readonly X509Certificate[];
+  readonly trustedCAs: readonly X509Certificate[];
   /** When the server's certificate expires, in milliseconds since the epoch. */
   readonly notAfter: number;
   readonly context: SecureContext;
@@ -29,15 +29,15 @@ export const loadCertificates = async (directory: string): Promise<Certificates>
   const [ca = '', certificate = '', key = ''] = await readAll(
     ['ca.crt', 'tls.crt', 'tls.key'].map((name) => join(directory, name)),
   );
-  const authorities = within(join(directory, 'ca.crt'), () => authoritiesOf(ca));
-  const leaf = within(join(directory, 'tls.crt'), () => new X509Certificate(certificate));
-  const context = within(`${join(directory, 'tls.key')} with tls.crt`, () =>
+  const trustedCAs = withPathInError(join(directory, 'ca.crt'), () => parseCACertificates(ca));
+  const leaf = withPathInError(join(directory, 'tls.crt'), () => new X509Certificate(certificate));
+  const context = withPathInError(`${join(directory, 'tls.key')} with tls.crt`, () =>
     createSecureContext({ cert: certificate, key, minVersion: 'TLSv1.2' }),
   );
-  return { certificate, key, authorities, notAfter: Date.parse(leaf.validTo), context };
+  return { certificate, key, trustedCAs, notAfter: Date.parse(leaf.validTo), context };
 };
 
-const within = <T>(path: string, read: () => T): T => {
+const withPathInError = <T>(path: string, read: () => T): T => {
   try {
     return read();
   } catch (error) {
@@ -56,7 +56,7 @@ export const watchCertificates = (
   { signal, pollMs = 60_000 }: { signal: AbortSignal; pollMs?: number },
 ): void => {
   let pending: NodeJS.Timeout | undefined;
-  const soon = (): void => {
+  const debounce = (): void => {
     // Debounce, because a tool may write the files one at a time and we could pair the new certificate with the old
     // key.
     clearTimeout(pending);
@@ -65,7 +65,7 @@ export const watchCertificates = (
   };
   let watcher: FSWatcher | undefined;
   try {
-    watcher = watch(directory, { persistent: false }, soon);
+    watcher = watch(directory, { persistent: false }, debounce);
     watcher.on('error', () => watcher?.close());
   } catch {
     // The node is out of inotify watches, so rely on polling.

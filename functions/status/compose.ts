@@ -6,51 +6,59 @@ import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { accepted, type Refusal } from '../composing/accepted.ts';
-import { areMembersAsked } from '../composing/asked.ts';
+import { acceptSpec, type Refusal } from '../composing/accepted.ts';
 import {
+  asRecord,
   type Cluster,
   clusterAsWritten,
-  isNotBegun,
+  getPolicyResult,
+  isBlockedByPolicy,
   parseCluster,
-  policyVerdict,
-  record,
 } from '../composing/cluster.ts';
-import { conditionOf, isTrue } from '../composing/conditions.ts';
+import {
+  hasFinishedBootstrap,
+  hasObservedGeneration,
+  isNonEmptyString,
+  observedQuorum,
+  ttlSeconds,
+  UNSETTLED_SECONDS,
+} from '../composing/cluster-state.ts';
+import { findCondition, isConditionTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { hasExisted, isAnswered, isText, quorumOf, ttlSeconds, UNSETTLED_SECONDS } from '../composing/settling.ts';
+import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
+import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
-import { renderVersionOf } from '../composing/step-input.ts';
+import { checkRenderVersion } from '../composing/step-input.ts';
 
 /** Excludes conditions, which Crossplane writes from a separate list in the response. */
 type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
 
-export const composeStatus: Compose = renderable((request) => {
-  renderVersionOf(request);
-  if (isNotBegun(request)) return notBegun(request, policyVerdict(request).refusal);
-  const { etcdCluster: cluster, refusal } = accepted(request, parseCluster(request));
-  const quorum = quorumOf(request);
+export const composeStatus: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
+  if (isBlockedByPolicy(request)) return respondBlocked(request, getPolicyResult(request).refusal);
+  const { etcdCluster: cluster, refusal } = acceptSpec(request, parseCluster(request));
+  const quorum = observedQuorum(request);
   const { observedGeneration, ...projected } = projectedStatus(request, cluster);
   const reported = [
-    acceptance(refusal, consentRefusal(request, cluster)),
-    ...conditions(request, cluster).map((condition) => stalledBy(condition, refusal)),
+    acceptedCondition(refusal, ignoredRecoveryMessage(request, cluster)),
+    ...conditions(request, cluster).map((condition) => withStalled(condition, refusal)),
   ];
   // After a spec change, the EtcdQuorum keeps its old Ready=True until the controller has observed the change.
-  const ready = isTrue(quorum, 'Ready') && !isDeleting(quorum) && isAsked(request, cluster) ? 'True' : 'False';
-  const judged = isJudged(request, reported, ready);
+  const ready =
+    isConditionTrue(quorum, 'Ready') && !isDeleting(quorum) && isStatusCurrent(request, cluster) ? 'True' : 'False';
+  const isCurrent = areConditionsCurrent(request, reported, ready);
   const status = {
     ...projected,
-    ...present({ observedGeneration: judged ? observedGeneration : cluster.status.observedGeneration }),
+    ...present({ observedGeneration: isCurrent ? observedGeneration : cluster.status.observedGeneration }),
   };
   return respond(request, {
     // Without `ready`, Crossplane derives readiness from all composed objects and would wait forever for one that a
     // custom step adds without a ready flag.
-    composite: { resource: clusterWith(request, status), ready },
+    composite: { resource: desiredCluster(request, status), ready },
     conditions: reported,
     // Writing the conditions triggers the next call, which writes `observedGeneration`. An open circuit breaker may
     // drop that event, hence the short TTL.
-    ttlSeconds: judged && isAsked(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
+    ttlSeconds: isCurrent && isStatusCurrent(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
   });
 });
 
@@ -60,37 +68,39 @@ export const composeStatus: Compose = renderable((request) => {
  * makes that write fail with a conflict, and Crossplane reads the object again (see
  * docs/design/architecture.md#stale-status-writes).
  */
-const clusterWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
-  const before = record(desired?.composite?.resource);
-  const { resourceVersion } = record(record(observed?.composite?.resource).metadata);
+const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
+  const before = asRecord(desired?.composite?.resource);
+  const { resourceVersion } = asRecord(asRecord(observed?.composite?.resource).metadata);
   return {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
     ...before,
-    ...present({ metadata: isText(resourceVersion) ? { ...record(before.metadata), resourceVersion } : undefined }),
-    status: { ...record(before.status), ...status },
+    ...present({
+      metadata: isNonEmptyString(resourceVersion) ? { ...asRecord(before.metadata), resourceVersion } : undefined,
+    }),
+    status: { ...asRecord(before.status), ...status },
   };
 };
 
 /** The status of a new cluster that a policy has rejected. No other step has composed anything for it. */
-export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
+export const respondBlocked = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
   const cluster = clusterAsWritten(request);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
-  const no = (type: Condition['type']): Condition => ({ type, status: 'False', reason, message });
+  const falseCondition = (type: Condition['type']): Condition => ({ type, status: 'False', reason, message });
   return respond(request, {
     composite: {
-      resource: clusterWith(request, {
+      resource: desiredCluster(request, {
         ...projectedStatus(request, cluster),
         ...present({ observedGeneration: cluster.generation }),
       }),
       ready: 'False',
     },
     conditions: [
-      no('Accepted'),
-      no('Available'),
-      no('Progressing'),
-      no('Degraded'),
-      { ...no('Stalled'), status: 'True' },
+      falseCondition('Accepted'),
+      falseCondition('Available'),
+      falseCondition('Progressing'),
+      falseCondition('Degraded'),
+      { ...falseCondition('Stalled'), status: 'True' },
     ],
     // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event for a corrected policy.
     ttlSeconds: 60,
@@ -98,37 +108,37 @@ export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefin
 };
 
 /** The conditions that tools use to determine whether a spec was applied. */
-const VERDICTS: readonly ConditionType[] = ['Accepted', 'Stalled'];
+const OUTCOME_CONDITIONS: readonly ConditionType[] = ['Accepted', 'Stalled'];
 
 /**
  * Whether the EtcdCluster's conditions already reflect its current generation. `observedGeneration` only advances then,
  * because `kubectl wait`, Argo CD and Flux attribute the conditions to that generation. Stale conditions would report a
  * change as complete before it starts, or as accepted although it was rejected.
  */
-const isJudged = (request: RunFunctionRequest, conditions: readonly Condition[], ready: Ready): boolean => {
+const areConditionsCurrent = (request: RunFunctionRequest, conditions: readonly Condition[], ready: Ready): boolean => {
   const composite = request.observed?.composite?.resource;
-  const available = conditionOf(composite, 'Available');
+  const available = findCondition(composite, 'Available');
   // A new EtcdCluster has no stale conditions.
   if (available === undefined) return true;
   // Paused counts as complete, so a resuming cluster must not still appear paused.
   const isPaused = conditions.some(({ reason }) => reason === 'Paused');
   if (available.reason === 'Paused' && !isPaused) return false;
-  if (ready !== 'True' && isTrue(composite, 'Ready')) return false;
+  if (ready !== 'True' && isConditionTrue(composite, 'Ready')) return false;
   return conditions
-    .filter(({ type }) => VERDICTS.includes(type))
-    .every(({ type, status }) => conditionOf(composite, type)?.status === status);
+    .filter(({ type }) => OUTCOME_CONDITIONS.includes(type))
+    .every(({ type, status }) => findCondition(composite, type)?.status === status);
 };
 
 /**
  * Why `spec.recovery` has no effect. Undefined once the recovery has been performed, so that the field can stay in Git,
  * and while quorum is lost, when the controller validates it.
  */
-const consentRefusal = (request: RunFunctionRequest, cluster: Cluster): string | undefined => {
-  const consent = cluster.spec.recovery;
-  const status = quorumOf(request)?.status;
-  if (consent === undefined || status?.phase === undefined) return undefined;
+const ignoredRecoveryMessage = (request: RunFunctionRequest, cluster: Cluster): string | undefined => {
+  const recovery = cluster.spec.recovery;
+  const status = observedQuorum(request)?.status;
+  if (recovery === undefined || status?.phase === undefined) return undefined;
   if (status.phase === 'QuorumLost' || status.phase === 'Resuming') return undefined;
-  const { clusterID } = consent;
+  const { clusterID } = recovery;
   if ((status.recovered ?? []).some(({ lostClusterID }) => lostClusterID === clusterID)) return undefined;
   if (status.operation?.kind === 'RecoverQuorum') return undefined;
   return clusterID === status.clusterID
@@ -136,15 +146,15 @@ const consentRefusal = (request: RunFunctionRequest, cluster: Cluster): string |
     : `spec.recovery is ignored because this cluster never had the ID ${clusterID}; remove spec.recovery`;
 };
 
-const acceptance = (refusal: Refusal | undefined, consent: string | undefined): Condition =>
+const acceptedCondition = (refusal: Refusal | undefined, recovery: string | undefined): Condition =>
   refusal === undefined
-    ? consent === undefined
+    ? recovery === undefined
       ? { type: 'Accepted', status: 'True', reason: 'Accepted' satisfies Reason }
-      : { type: 'Accepted', status: 'False', reason: 'RecoveryRefused' satisfies Reason, message: consent }
+      : { type: 'Accepted', status: 'False', reason: 'RecoveryRefused' satisfies Reason, message: recovery }
     : { type: 'Accepted', status: 'False', ...refusal };
 
 /** A rejected spec needs user action, so `Stalled` is True and kstatus-based tools stop waiting. */
-const stalledBy = (condition: Condition, refusal: Refusal | undefined): Condition =>
+const withStalled = (condition: Condition, refusal: Refusal | undefined): Condition =>
   refusal === undefined || condition.type !== 'Stalled' || condition.status === 'True'
     ? condition
     : { type: 'Stalled', status: 'True', ...refusal };
@@ -154,13 +164,13 @@ const stalledBy = (condition: Condition, refusal: Refusal | undefined): Conditio
  * to Unknown.
  */
 const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] => {
-  const quorum = quorumOf(request);
-  if (quorum?.status?.conditions === undefined) return unreported(hasExisted(undefined, cluster));
+  const quorum = observedQuorum(request);
+  if (quorum?.status?.conditions === undefined) return pendingConditions(hasFinishedBootstrap(undefined, cluster));
   return PROJECTED_CONDITIONS.map((type) => {
-    const condition = conditionOf(quorum, type);
+    const condition = findCondition(quorum, type);
     if (condition === undefined)
       return { type, status: 'Unknown', reason: 'NotReported' satisfies Reason, message: WAITING };
-    if (type === 'Progressing' && condition.status !== 'True' && !isAsked(request, cluster)) {
+    if (type === 'Progressing' && condition.status !== 'True' && !isStatusCurrent(request, cluster)) {
       return {
         type,
         status: 'True',
@@ -176,7 +186,7 @@ const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] 
 /** `crossplane resource trace` shows only the end of a message, so the next step comes last. */
 const WAITING = 'Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.';
 
-const unreported = (existed: boolean): Condition[] => {
+const pendingConditions = (existed: boolean): Condition[] => {
   const reason: Reason = existed ? 'RecordLost' : 'Creating';
   const message = existed
     ? 'This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.'
@@ -195,20 +205,20 @@ const unreported = (existed: boolean): Condition[] => {
  * the controller has observed them. That is never the case in the call that changes the EtcdQuorum, so a change cannot
  * appear complete immediately.
  */
-const isAsked = (request: RunFunctionRequest, cluster: Cluster): boolean => {
-  const quorum = quorumOf(request);
-  const spec = record(quorum?.spec);
+const isStatusCurrent = (request: RunFunctionRequest, cluster: Cluster): boolean => {
+  const quorum = observedQuorum(request);
+  const spec = asRecord(quorum?.spec);
   return (
-    isAnswered(quorum) &&
+    hasObservedGeneration(quorum) &&
     spec.replicas === cluster.replicas &&
     spec.version === cluster.version &&
-    areMembersAsked(request)
+    areMembersUpToDate(request)
   );
 };
 
 const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): ProjectedStatus => {
-  const status = quorumOf(request)?.status;
-  const observedGeneration = isAsked(request, cluster) ? cluster.generation : cluster.status.observedGeneration;
+  const status = observedQuorum(request)?.status;
+  const observedGeneration = isStatusCurrent(request, cluster) ? cluster.generation : cluster.status.observedGeneration;
   const selector = Object.entries(memberSelector(cluster.name))
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
@@ -217,7 +227,7 @@ const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): Project
     selector,
     // Crossplane 2.4 only acknowledges reconcile requests for managed resources, so this step does it instead.
     ...present({ lastHandledReconcileAt: cluster.reconcileRequest }),
-    ...(status?.phase === undefined ? lastKnown(cluster) : fromQuorum(status, cluster)),
+    ...(status?.phase === undefined ? lastKnownStatus(cluster) : fromQuorum(status, cluster)),
     ...present({ oldMembers: oldMembersLeft(status, cluster) }),
   };
 };
@@ -233,9 +243,9 @@ const oldMembersLeft = (status: EtcdQuorumStatus | undefined, cluster: Cluster):
 const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus => {
   // The status may belong to an earlier EtcdCluster with the same name, whose cluster ID would prevent the new one from
   // bootstrapping.
-  const own = cluster.uid === '' || status.clusterUID === undefined || status.clusterUID === cluster.uid;
-  const clusterID = (own ? status.clusterID : undefined) ?? cluster.status.clusterID;
-  const lastRecovery = own ? status.recovered?.at(-1)?.lost?.message : undefined;
+  const isOwn = cluster.uid === '' || status.clusterUID === undefined || status.clusterUID === cluster.uid;
+  const clusterID = (isOwn ? status.clusterID : undefined) ?? cluster.status.clusterID;
+  const lastRecovery = isOwn ? status.recovered?.at(-1)?.lost?.message : undefined;
   return {
     ...present({ phase: status.phase, members: status.members }),
     readyMembers: status.readyMembers ?? 0,
@@ -252,8 +262,8 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
  * While the EtcdQuorum has no status, keeps the last known values and lets the conditions report that they are stale.
  * Zeros would be wrong, because autoscalers read `readyMembers`.
  */
-const lastKnown = (cluster: Cluster): ProjectedStatus => {
-  if (!isText(cluster.status.clusterID)) {
+const lastKnownStatus = (cluster: Cluster): ProjectedStatus => {
+  if (!isNonEmptyString(cluster.status.clusterID)) {
     return { phase: 'Pending', members: `0/${cluster.replicas}`, readyMembers: 0, voters: 0, learners: 0 };
   }
   const { phase, members, readyMembers, clusterID, version, leader, voters, learners } = cluster.status;

@@ -1,7 +1,7 @@
 /** cert-manager's Certificate kind, and the check for whether cert-manager is installed. */
 
-import { record } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { asRecord } from '../composing/cluster.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { ResourceSelector, RunFunctionRequest } from '../composing/exchange.ts';
 import { isDeleting } from '../composing/slots.ts';
 
@@ -27,12 +27,12 @@ export const isCertManagerInstalled = (request: RunFunctionRequest): boolean | u
   const found = request.requiredResources?.[CERT_MANAGER_REQUIRED];
   if (found === undefined) return undefined;
   return found.some(({ resource }) => {
-    const versions = record(record(resource).spec).versions;
+    const versions = asRecord(asRecord(resource).spec).versions;
     return (
       !isDeleting(resource) &&
-      conditionOf(resource, 'Established')?.status === 'True' &&
+      findCondition(resource, 'Established')?.status === 'True' &&
       Array.isArray(versions) &&
-      versions.some((version) => record(version).name === VERSION && record(version).served === true)
+      versions.some((version) => asRecord(version).name === VERSION && asRecord(version).served === true)
     );
   });
 };

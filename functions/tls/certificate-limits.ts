@@ -4,8 +4,8 @@
  * regardless of the user's.
  */
 import type { EtcdCertificateSetCertificateSpec } from '../../api/generated/etcdcertificateset.gen.ts';
-import { quoted, record } from '../composing/cluster.ts';
-import { isForeignAddress, isForeignName, isShared } from '../composing/shared-issuer.ts';
+import { asRecord, formatValue } from '../composing/cluster.ts';
+import { isForeignAddress, isForeignName, isSharedIssuer } from '../composing/shared-issuer.ts';
 
 /** Typed so that the compiler reports any XRD field that is missing here. */
 const FIELDS: Readonly<Record<keyof EtcdCertificateSetCertificateSpec, true>> = {
@@ -24,21 +24,24 @@ const FIELDS: Readonly<Record<keyof EtcdCertificateSetCertificateSpec, true>> = 
 
 const USAGES: readonly unknown[] = ['digital signature', 'key encipherment', 'server auth', 'client auth'];
 
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+const asArray = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** Why this Certificate is not allowed, or undefined if it is. */
-export const limitProblem = (spec: { readonly [key: string]: unknown }, namespace: string): string | undefined => {
-  const stray = Object.keys(spec).find((key) => !Object.hasOwn(FIELDS, key));
-  if (stray !== undefined) return `spec.${stray} is not allowed`;
+export const validateCertificate = (
+  spec: { readonly [key: string]: unknown },
+  namespace: string,
+): string | undefined => {
+  const unknownField = Object.keys(spec).find((key) => !Object.hasOwn(FIELDS, key));
+  if (unknownField !== undefined) return `spec.${unknownField} is not allowed`;
   // Without explicit usages, cert-manager would apply its defaults.
-  const usages = listOf(spec.usages);
+  const usages = asArray(spec.usages);
   if (usages.length === 0 || !usages.every((usage) => USAGES.includes(usage))) {
-    return `spec.usages is ${quoted(spec.usages)}, but only ${USAGES.join(', ')} are allowed`;
+    return `spec.usages is ${formatValue(spec.usages)}, but only ${USAGES.join(', ')} are allowed`;
   }
-  if (!isShared(record(spec.issuerRef))) return undefined;
+  if (!isSharedIssuer(asRecord(spec.issuerRef))) return undefined;
   const foreign = [
-    ...listOf(spec.dnsNames).filter((name) => isForeignName(String(name), namespace)),
-    ...listOf(spec.ipAddresses).filter((address) => isForeignAddress(String(address))),
+    ...asArray(spec.dnsNames).filter((name) => isForeignName(String(name), namespace)),
+    ...asArray(spec.ipAddresses).filter((address) => isForeignAddress(String(address))),
     ...(spec.commonName === 'root' ? ['root'] : []),
   ];
   return foreign.length === 0

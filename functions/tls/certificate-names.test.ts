@@ -21,7 +21,7 @@ const domain = fc.oneof(
   fc.constant('cluster.local'),
   fc.array(label(20), { minLength: 1, maxLength: 4 }).map((labels) => labels.join('.')),
 );
-const place = fc.record({ cluster, namespace, domain });
+const location = fc.record({ cluster, namespace, domain });
 const ordinal = fc.nat({ max: 30 });
 const token = fc.stringMatching(/^[a-z0-9]{5}$/);
 
@@ -36,7 +36,7 @@ const hostOf = (url: string): string => new URL(url).hostname;
 describe('certificate names', () => {
   test('cover every name that peers and clients use to reach a member', () => {
     fc.assert(
-      fc.property(place, ordinal, token, (at, number, of) => {
+      fc.property(location, ordinal, token, (at, number, of) => {
         const incarnation = incarnationName(memberName(at.cluster, number), of);
         const host = peerHost(at.cluster, at.namespace, incarnation);
         const peer = hostOf(peerURL(at.cluster, at.namespace, incarnation, 'https'));
@@ -50,7 +50,7 @@ describe('certificate names', () => {
 
   test('cover every name that a Pod in any namespace can use to reach the two Services', () => {
     fc.assert(
-      fc.property(place, (at) => {
+      fc.property(location, (at) => {
         const names = serverNames(at, {});
         for (const service of [clientServiceName(at.cluster), peerServiceName(at.cluster)]) {
           const short = `${service}.${at.namespace}`;
@@ -66,7 +66,7 @@ describe('certificate names', () => {
 
   test('do not cover another cluster, even one with a similar name', () => {
     fc.assert(
-      fc.property(place, label(20), ordinal, token, (at, other, number, of) => {
+      fc.property(location, label(20), ordinal, token, (at, other, number, of) => {
         for (const name of [`${at.cluster}-${other}`, `${other}-${at.cluster}`]) {
           const host = peerHost(name, at.namespace, incarnationName(memberName(name, number), of));
           assert.ok(!covers(peerNames(at), host) && !covers(serverNames(at, {}), host), host);
@@ -79,7 +79,7 @@ describe('certificate names', () => {
 
   test("let etcd verify a connecting peer's address, even if the configured domain is wrong", () => {
     fc.assert(
-      fc.property(place, (at) => {
+      fc.property(location, (at) => {
         // etcd resolves each name without a wildcard, and the headless Service resolves to all members.
         const exact = peerNames(at).dnsNames.filter((name) => !name.startsWith('*.'));
         assert.ok(exact.includes(`${peerServiceName(at.cluster)}.${at.namespace}.svc`));
@@ -89,7 +89,7 @@ describe('certificate names', () => {
 
   test('are valid and unique', () => {
     fc.assert(
-      fc.property(place, fc.array(label(20), { maxLength: 5 }), (at, more) => {
+      fc.property(location, fc.array(label(20), { maxLength: 5 }), (at, more) => {
         const { dnsNames } = serverNames(at, { dnsNames: [...more, ...more, 'localhost'], ipAddresses: ['::1'] });
         assert.equal(new Set(dnsNames).size, dnsNames.length);
         for (const name of [...dnsNames, ...peerNames(at).dnsNames]) {

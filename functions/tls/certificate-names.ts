@@ -5,7 +5,7 @@
  */
 import { clientServiceName, peerServiceName } from '../../api/names.ts';
 
-type Place = {
+type ClusterLocation = {
   readonly cluster: string;
   readonly namespace: string;
   /** The DNS domain of the Kubernetes cluster. */
@@ -16,28 +16,28 @@ type Extra = { readonly dnsNames?: readonly string[]; readonly ipAddresses?: rea
 
 export type CertificateNames = { readonly dnsNames: string[]; readonly ipAddresses?: string[] };
 
-const everyMember = ({ cluster, namespace, domain }: Place): string[] => {
+const memberWildcards = ({ cluster, namespace, domain }: ClusterLocation): string[] => {
   const name = `*.${peerServiceName(cluster)}.${namespace}.svc`;
   return [name, `${name}.${domain}`];
 };
 
 /** The names that resolve to a Service from any namespace. */
-const serviceNames = (service: string, { namespace, domain }: Place): string[] => [
+const serviceNames = (service: string, { namespace, domain }: ClusterLocation): string[] => [
   `${service}.${namespace}.svc`,
   `${service}.${namespace}.svc.${domain}`,
 ];
 
-export const serverNames = (place: Place, extra: Extra): CertificateNames => {
+export const serverNames = (location: ClusterLocation, extra: Extra): CertificateNames => {
   const ofService = (service: string): string[] => [
     service,
-    `${service}.${place.namespace}`,
-    ...serviceNames(service, place),
+    `${service}.${location.namespace}`,
+    ...serviceNames(service, location),
   ];
   return {
     dnsNames: unique([
-      ...everyMember(place),
-      ...ofService(clientServiceName(place.cluster)),
-      ...ofService(peerServiceName(place.cluster)),
+      ...memberWildcards(location),
+      ...ofService(clientServiceName(location.cluster)),
+      ...ofService(peerServiceName(location.cluster)),
       // For connections from inside the member's Pod or through `kubectl port-forward`.
       'localhost',
       ...(extra.dnsNames ?? []),
@@ -52,8 +52,8 @@ export const serverNames = (place: Place, extra: Extra): CertificateNames => {
  * - It resolves each name without a wildcard. The headless Service resolves to all members whatever the domain is, so
  *   members can still connect if the configured domain is wrong.
  */
-export const peerNames = (place: Place): CertificateNames => ({
-  dnsNames: unique([...everyMember(place), ...serviceNames(peerServiceName(place.cluster), place)]),
+export const peerNames = (location: ClusterLocation): CertificateNames => ({
+  dnsNames: unique([...memberWildcards(location), ...serviceNames(peerServiceName(location.cluster), location)]),
 });
 
 const unique = (values: readonly string[]): string[] => [...new Set(values)];

@@ -1,9 +1,9 @@
 /** The conditions CertificatesReady (on the EtcdCertificateSet) and CertificatesValid (on the EtcdCluster). */
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { CERTIFICATES_KEY, observedQuorum } from '../composing/cluster-state.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
-import { CERTIFICATES_KEY, quorumOf } from '../composing/settling.ts';
 import { isCertManagerInstalled } from './cert-manager.ts';
 
 /** Whether cert-manager has issued all certificates. */
@@ -25,13 +25,14 @@ export const notInstalled: Condition = {
 export const certificatesValid = (
   request: RunFunctionRequest,
   cluster: Cluster,
-  { issues }: { readonly issues: boolean },
+  { usesCertManager }: { readonly usesCertManager: boolean },
 ): Condition | undefined => {
   if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
   // Checked here too, because an EtcdCertificateSet's conditions are no longer updated once cert-manager is removed.
-  if (issues && isCertManagerInstalled(request) === false) return { ...notInstalled, type: CERTIFICATES_VALID };
-  const found = conditionOf(quorumOf(request), CERTIFICATES_VALID);
-  const issued = issues ? issuedBy(request) : undefined;
+  if (usesCertManager && isCertManagerInstalled(request) === false)
+    return { ...notInstalled, type: CERTIFICATES_VALID };
+  const found = findCondition(observedQuorum(request), CERTIFICATES_VALID);
+  const issued = usesCertManager ? issuanceCondition(request) : undefined;
   if (issued?.status === 'False') return { ...issued, type: CERTIFICATES_VALID };
   // The set's condition can be Unknown, for example during a function upgrade, while the certificates stay valid.
   if (issued?.status === 'Unknown' && found?.status !== 'True') {
@@ -47,18 +48,18 @@ export const certificatesValid = (
   );
 };
 
-const issuedBy = (request: RunFunctionRequest): Condition => {
+const issuanceCondition = (request: RunFunctionRequest): Condition => {
   const set = request.observed?.resources?.[CERTIFICATES_KEY]?.resource;
-  const condition = conditionOf(set, CERTIFICATES_READY);
+  const condition = findCondition(set, CERTIFICATES_READY);
   if (condition !== undefined && condition.status !== 'Unknown') return condition;
   // If Crossplane could not compose the set, its Synced condition has the cause.
-  const synced = conditionOf(set, 'Synced');
-  const why =
+  const synced = findCondition(set, 'Synced');
+  const cause =
     synced?.status === 'False' && synced.message !== '' ? synced.message : 'Waiting for Crossplane to reconcile it.';
   return {
     type: CERTIFICATES_READY,
     status: 'Unknown',
     reason: 'CertificateNotIssued' satisfies Reason,
-    message: `EtcdCertificateSet: ${why}`,
+    message: `EtcdCertificateSet: ${cause}`,
   };
 };

@@ -22,18 +22,18 @@ import {
   certificateSecretName,
   clusterLabels,
   LABELS,
-  nameEnding,
+  withNameSuffix,
 } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { userName } from '../composing/shared-issuer.ts';
+import { clientCommonName } from '../composing/shared-issuer.ts';
 import { CERTIFICATE } from './cert-manager.ts';
 import { peerNames, serverNames } from './certificate-names.ts';
 
 /** Undefined if cert-manager has nothing to issue. The result is deterministic and does not change on renewal. */
-export const certificateSetOf = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
-  const certificates = certificatesOf(cluster, domain);
+export const renderCertificateSet = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
+  const certificates = renderCertificates(cluster, domain);
   if (certificates.length === 0) return undefined;
   return {
     apiVersion: API_VERSION,
@@ -41,43 +41,53 @@ export const certificateSetOf = (cluster: Cluster, domain: string): EtcdCertific
     metadata: {
       name: cluster.name,
       namespace: cluster.namespace,
-      ...metadataWith(cluster, clusterLabels(cluster.name)),
+      ...buildMetadata(cluster, clusterLabels(cluster.name)),
     },
     spec: { certificates },
   };
 };
 
-const certificatesOf = (cluster: Cluster, domain: string): EtcdCertificateSetCertificate[] => {
+const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSetCertificate[] => {
   const certificates: EtcdCertificateSetCertificate[] = [];
-  const add = (purpose: CertificatePurpose, spec: Wanted): void => {
+  const add = (purpose: CertificatePurpose, spec: CertificateRequest): void => {
     certificates.push({
       name: certificateName(cluster.name, purpose),
-      ...metadataWith(cluster, clusterLabels(cluster.name)),
+      ...buildMetadata(cluster, clusterLabels(cluster.name)),
       spec: certificateSpec(cluster, purpose, spec),
     });
   };
-  const place = { cluster: cluster.name, namespace: cluster.namespace, domain };
+  const location = { cluster: cluster.name, namespace: cluster.namespace, domain };
   const client = cluster.spec.tls?.client?.certManager;
   if (client !== undefined) {
     // No common name, because etcd with auth enabled treats it as the user name, and etcd's own gRPC gateway connects
     // as a client with this certificate.
-    add('server', { life: client, issuer: client.serverIssuerRef, usages: BOTH_SIDES, ...serverNames(place, client) });
+    add('server', {
+      options: client,
+      issuer: client.serverIssuerRef,
+      usages: SERVER_AND_CLIENT,
+      ...serverNames(location, client),
+    });
     const issuer = client.operatorClientIssuerRef;
     if (issuer !== undefined) {
-      const clientOf = (purpose: CertificatePurpose, user: string): void =>
+      const addClient = (purpose: CertificatePurpose, user: string): void =>
         add(purpose, {
-          life: client,
+          options: client,
           issuer,
           usages: CLIENT,
-          commonName: userName(issuer, user, nameEnding(cluster.name, `-${purpose}`, MAX_COMMON_NAME_LENGTH)),
+          commonName: clientCommonName(
+            issuer,
+            user,
+            withNameSuffix(cluster.name, `-${purpose}`, MAX_COMMON_NAME_LENGTH),
+          ),
         });
       // This name authenticates the controller as root, so a wrong password in the Secret cannot lock it out.
-      clientOf('operator-client', 'root');
-      if (client.consumer !== undefined) clientOf('consumer', client.consumer.commonName ?? cluster.name);
+      addClient('operator-client', 'root');
+      if (client.consumer !== undefined) addClient('consumer', client.consumer.commonName ?? cluster.name);
     }
   }
   const peer = cluster.spec.tls?.peer?.certManager;
-  if (peer !== undefined) add('peer', { life: peer, issuer: peer.issuerRef, usages: BOTH_SIDES, ...peerNames(place) });
+  if (peer !== undefined)
+    add('peer', { options: peer, issuer: peer.issuerRef, usages: SERVER_AND_CLIENT, ...peerNames(location) });
   return certificates;
 };
 
@@ -87,20 +97,20 @@ const MAX_COMMON_NAME_LENGTH = 64;
 const CLIENT: EtcdCertificateSetCertificateSpecUsage[] = ['digital signature', 'key encipherment', 'client auth'];
 
 /** A member also uses its certificate as a client, to connect to its peers and to itself through the gRPC gateway. */
-const BOTH_SIDES: EtcdCertificateSetCertificateSpecUsage[] = [
+const SERVER_AND_CLIENT: EtcdCertificateSetCertificateSpecUsage[] = [
   'digital signature',
   'key encipherment',
   'server auth',
   'client auth',
 ];
 
-type Life = Pick<
+type CertificateOptions = Pick<
   EtcdClusterTlsClientCertManager | EtcdClusterTlsPeerCertManager,
   'duration' | 'renewBefore' | 'privateKey'
 >;
 
-type Wanted = {
-  readonly life: Life;
+type CertificateRequest = {
+  readonly options: CertificateOptions;
   readonly issuer: { readonly name: string; readonly kind?: string };
   readonly usages: EtcdCertificateSetCertificateSpecUsage[];
   readonly commonName?: string;
@@ -111,9 +121,9 @@ type Wanted = {
 const certificateSpec = (
   cluster: Cluster,
   purpose: CertificatePurpose,
-  { life, issuer, ...spec }: Wanted,
+  { options, issuer, ...spec }: CertificateRequest,
 ): EtcdCertificateSetCertificateSpec => {
-  const algorithm = life.privateKey?.algorithm ?? 'ECDSA';
+  const algorithm = options.privateKey?.algorithm ?? 'ECDSA';
   return {
     secretName: certificateSecretName(cluster.name, purpose),
     secretTemplate: secretTemplate(cluster, purpose),
@@ -121,12 +131,12 @@ const certificateSpec = (
     ...spec,
     privateKey: {
       algorithm,
-      size: life.privateKey?.size ?? (algorithm === 'RSA' ? 2048 : 256),
+      size: options.privateKey?.size ?? (algorithm === 'RSA' ? 2048 : 256),
       // Clients in every language can read this encoding.
       encoding: 'PKCS8',
       rotationPolicy: 'Always',
     },
-    ...present({ duration: life.duration, renewBefore: life.renewBefore }),
+    ...present({ duration: options.duration, renewBefore: options.renewBefore }),
     revisionHistoryLimit: 1,
   };
 };
@@ -136,7 +146,7 @@ const secretTemplate = (
   cluster: Cluster,
   purpose: CertificatePurpose,
 ): EtcdCertificateSetCertificateSpecSecretTemplate => {
-  const { labels, annotations = {} } = metadataWith(cluster, {
+  const { labels, annotations = {} } = buildMetadata(cluster, {
     ...clusterLabels(cluster.name),
     [LABELS.certificate]: purpose,
   });

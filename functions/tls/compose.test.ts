@@ -6,10 +6,10 @@ import type {
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
-import { record } from '../composing/cluster.ts';
+import { asRecord } from '../composing/cluster.ts';
+import { QUORUM_KEY } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';
-import { QUORUM_KEY } from '../composing/settling.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
 import { composeTls } from './compose.ts';
@@ -81,8 +81,8 @@ const condition = ({ conditions }: RunFunctionResponse): string => {
   return found === undefined ? 'none' : `${found.status} ${found.reason} ${found.message ?? ''}`.trim();
 };
 
-const at = (...conditions: object[]): object => ({ status: { conditions } });
-const ready = at({ type: 'Ready', status: 'True', reason: 'Ready', message: 'up to date' });
+const withConditions = (...conditions: object[]): object => ({ status: { conditions } });
+const ready = withConditions({ type: 'Ready', status: 'True', reason: 'Ready', message: 'up to date' });
 const allReady = Object.fromEntries(CERTIFICATES.map((name) => [name, ready]));
 
 describe('certificates requested from cert-manager', () => {
@@ -119,7 +119,7 @@ describe('certificates requested from cert-manager', () => {
       });
     assert.equal(certificate(consumer({}), 'demo-consumer').commonName, 'demo');
     assert.equal(certificate(consumer({ commonName: 'app' }), 'demo-consumer').commonName, 'app');
-    assert.deepEqual(record(record(consumer({}).desired?.composite?.resource).status).connection, {
+    assert.deepEqual(asRecord(asRecord(consumer({}).desired?.composite?.resource).status).connection, {
       configMapName: 'demo-connection',
       secretName: 'demo-consumer-in-use',
     });
@@ -233,7 +233,7 @@ describe('the Certificates of a set', () => {
   test('the condition names the first Certificate that is not issued, and why it failed', () => {
     const observed = {
       ...allReady,
-      'demo-operator-client': at(
+      'demo-operator-client': withConditions(
         { type: 'Ready', status: 'False', reason: 'DoesNotExist', message: 'Secret does not exist' },
         { type: 'Issuing', status: 'False', reason: 'Failed', message: 'the issuer refused' },
       ),
@@ -245,7 +245,9 @@ describe('the Certificates of a set', () => {
   });
 
   test("the condition uses the Certificate's Ready message if issuing has not failed", () => {
-    const observed = { 'demo-server': at({ type: 'Ready', status: 'False', message: 'Issuer ca not found' }) };
+    const observed = {
+      'demo-server': withConditions({ type: 'Ready', status: 'False', message: 'Issuer ca not found' }),
+    };
     assert.equal(
       condition(issuing(installed, observed)),
       'False CertificateNotIssued Certificate demo-server: Issuer ca not found',
@@ -259,10 +261,10 @@ describe('the Certificates of a set', () => {
 });
 
 describe('limits on an EtcdCertificateSet, which a user can also write', () => {
-  const wanted = certificate(composed({ tls: MUTUAL }), 'demo-server');
+  const valid = certificate(composed({ tls: MUTUAL }), 'demo-server');
   const shared = { issuerRef: { group: 'cert-manager.io', kind: 'ClusterIssuer', name: 'ca' } };
-  const answer = (change: object): string | undefined => {
-    const spec = { certificates: [{ name: 'demo-server', spec: { ...wanted, ...change } }] };
+  const rejection = (change: object): string | undefined => {
+    const spec = { certificates: [{ name: 'demo-server', spec: { ...valid, ...change } }] };
     const { results, desired } = composeCertificates({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Certificates' },
       observed: { composite: { resource: { metadata: { name: 'demo', namespace: 'team-a' }, spec } } },
@@ -287,18 +289,18 @@ describe('limits on an EtcdCertificateSet, which a user can also write', () => {
   ];
   for (const [what, change, why] of refused) {
     test(`${what} is rejected`, () => {
-      assert.match(answer(change) ?? '', why);
+      assert.match(rejection(change) ?? '', why);
     });
   }
 
   test('everything that the operator writes is accepted, even with a ClusterIssuer', () => {
-    assert.equal(answer({}), undefined);
-    assert.equal(answer(shared), undefined);
+    assert.equal(rejection({}), undefined);
+    assert.equal(rejection(shared), undefined);
   });
 });
 
 describe('the Exposed condition', () => {
-  const said = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
+  const exposedCondition = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
     const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
     const response = composeTls({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Tls' },
@@ -311,12 +313,12 @@ describe('the Exposed condition', () => {
   const shared = { name: 'all', kind: 'ClusterIssuer' } as const;
 
   test('is not set without TLS, because the spec requests no protection', () => {
-    assert.equal(said({}), 'none');
+    assert.equal(exposedCondition({}), 'none');
   });
 
   test('is True with auth but no peer TLS, and explains the fix', () => {
-    assert.match(said({ tls: OWN, auth }), /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer$/);
-    assert.equal(said({ tls: OWN }), 'False NothingExposed');
+    assert.match(exposedCondition({ tls: OWN, auth }), /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer$/);
+    assert.equal(exposedCondition({ tls: OWN }), 'False NothingExposed');
   });
 
   test('is False only after the controller has verified that members enforce TLS and authentication', () => {
@@ -326,27 +328,36 @@ describe('the Exposed condition', () => {
       authEnabled,
       conditions: [{ type: 'SecurityEnforced', status, reason, message: 'why' }],
     });
-    assert.equal(said({ tls, auth }, reported('True', 'Settled', true)), 'False NothingExposed');
-    assert.equal(said({ tls, auth }, reported('False', 'AuthNotEnforced', true)), 'True AuthNotEnforced why');
-    assert.equal(said({ tls }, reported('False', 'TLSNotEnforced', false)), 'True TLSNotEnforced why');
+    assert.equal(exposedCondition({ tls, auth }, reported('True', 'Settled', true)), 'False NothingExposed');
+    assert.equal(
+      exposedCondition({ tls, auth }, reported('False', 'AuthNotEnforced', true)),
+      'True AuthNotEnforced why',
+    );
+    assert.equal(exposedCondition({ tls }, reported('False', 'TLSNotEnforced', false)), 'True TLSNotEnforced why');
     // The controller has not observed the spec yet.
-    assert.match(said({ tls, auth }), /^Unknown NotReported/);
-    assert.match(said({ tls, auth }, reported('True', 'Settled', false)), /^Unknown NotReported/);
-    assert.match(said({ tls }, { clusterID: 'c1' }), /^Unknown NotReported/);
+    assert.match(exposedCondition({ tls, auth }), /^Unknown NotReported/);
+    assert.match(exposedCondition({ tls, auth }, reported('True', 'Settled', false)), /^Unknown NotReported/);
+    assert.match(exposedCondition({ tls }, { clusterID: 'c1' }), /^Unknown NotReported/);
   });
 
   test('is True if clients in other namespaces can get a certificate that members accept', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
-    assert.match(said({ tls: { client } }), /^True IssuerShared .*ClusterIssuer all, .*operatorClientIssuerRef$/);
+    assert.match(
+      exposedCondition({ tls: { client } }),
+      /^True IssuerShared .*ClusterIssuer all, .*operatorClientIssuerRef$/,
+    );
     // Without mutual TLS, members do not request a client certificate.
-    assert.equal(said({ tls: { client: { certManager: { serverIssuerRef: shared } } } }), 'False NothingExposed');
+    assert.equal(
+      exposedCondition({ tls: { client: { certManager: { serverIssuerRef: shared } } } }),
+      'False NothingExposed',
+    );
   });
 
   test('is True if the peer certificates come from a ClusterIssuer and this version of etcd does not check names', () => {
     const tls = { peer: { certManager: { issuerRef: shared } } };
-    assert.equal(said({ tls, version: '3.5.15' }), 'False NothingExposed');
+    assert.equal(exposedCondition({ tls, version: '3.5.15' }), 'False NothingExposed');
     assert.match(
-      said({ tls, version: '3.5.13' }),
+      exposedCondition({ tls, version: '3.5.13' }),
       /^True IssuerShared etcd 3\.5\.13 accepts members of other clusters/,
     );
   });
@@ -354,15 +365,15 @@ describe('the Exposed condition', () => {
   test('lists every gap', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(
-      said({ tls: { client }, auth }),
+      exposedCondition({ tls: { client }, auth }),
       /^True PeersUnprotected .*spec\.tls\.peer\. Members accept every client/,
     );
   });
 });
 
 describe('the CertificatesValid condition', () => {
-  const quorum = (condition: object) => ({ quorum: at({ ...condition, type: 'CertificatesValid' }) });
-  const set = (...conditions: object[]) => ({ certificates: at(...conditions) });
+  const quorum = (condition: object) => ({ quorum: withConditions({ ...condition, type: 'CertificatesValid' }) });
+  const set = (...conditions: object[]) => ({ certificates: withConditions(...conditions) });
   const is = (status: string, reason: string, message: string) => ({
     type: 'CertificatesReady',
     status,

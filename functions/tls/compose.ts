@@ -1,41 +1,41 @@
 /** The `Tls` step composes the EtcdCertificateSet and connection ConfigMap, and sets CertificatesValid and Exposed. */
 
 import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
-import { certificateName, connectionName, inUseName } from '../../api/names.ts';
-import { accepted } from '../composing/accepted.ts';
-import { parseCluster, quoted, record, Unrenderable } from '../composing/cluster.ts';
-import { isTrue } from '../composing/conditions.ts';
+import { certificateName, connectionConfigMapName, inUseSecretName } from '../../api/names.ts';
+import { acceptSpec } from '../composing/accepted.ts';
+import { asRecord, formatValue, parseCluster, Unrenderable } from '../composing/cluster.ts';
+import { CERTIFICATES_KEY, ttlSeconds } from '../composing/cluster-state.ts';
+import { isConditionTrue } from '../composing/conditions.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { CERTIFICATES_KEY, ttlSeconds } from '../composing/settling.ts';
+import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
-import { inputOf, renderVersionOf } from '../composing/step-input.ts';
+import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED, certManagerRequirement } from './cert-manager.ts';
-import { certificateSetOf } from './certificates.ts';
+import { renderCertificateSet } from './certificates.ts';
 import { certificatesValid } from './certificates-ready.ts';
 import { CONNECTION_KEY, connection } from './connection.ts';
-import { exposed } from './exposed.ts';
+import { exposedCondition } from './exposed.ts';
 
-export const composeTls: Compose = renderable((request) => {
-  renderVersionOf(request);
-  const { etcdCluster: cluster } = accepted(request, parseCluster(request));
-  const set = certificateSetOf(cluster, clusterDomain(request));
+export const composeTls: Compose = handleRenderErrors((request) => {
+  checkRenderVersion(request);
+  const { etcdCluster: cluster } = acceptSpec(request, parseCluster(request));
+  const set = renderCertificateSet(cluster, clusterDomain(request));
   const consumer = certificateName(cluster.name, 'consumer');
   const hasConsumer = set?.spec.certificates.some(({ name }) => name === consumer) === true;
   const conditions = [
-    certificatesValid(request, cluster, { issues: set !== undefined }),
-    exposed(request, cluster),
+    certificatesValid(request, cluster, { usesCertManager: set !== undefined }),
+    exposedCondition(request, cluster),
   ].filter((condition) => condition !== undefined);
-  const before = record(request.desired?.composite?.resource);
+  const before = asRecord(request.desired?.composite?.resource);
   return respond(request, {
     composite: {
       resource: {
         ...before,
         status: {
-          ...record(before.status),
+          ...asRecord(before.status),
           connection: {
-            configMapName: connectionName(cluster.name),
-            ...(hasConsumer ? { secretName: inUseName(cluster.name, 'consumer') } : {}),
+            configMapName: connectionConfigMapName(cluster.name),
+            ...(hasConsumer ? { secretName: inUseSecretName(cluster.name, 'consumer') } : {}),
           },
         },
       },
@@ -52,14 +52,14 @@ export const composeTls: Compose = renderable((request) => {
 
 const certificateSet = (request: RunFunctionRequest, resource: EtcdCertificateSet): Resource => {
   const observed = request.observed?.resources?.[CERTIFICATES_KEY]?.resource;
-  return { resource, ready: isTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False' };
+  return { resource, ready: isConditionTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False' };
 };
 
 /** The usual cluster domain. Members can still connect to each other if the real one differs; see `peerNames`. */
 const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 
 const clusterDomain = (request: RunFunctionRequest): string => {
-  const domain = inputOf(request).clusterDomain ?? DEFAULT_CLUSTER_DOMAIN;
+  const domain = stepInput(request).clusterDomain ?? DEFAULT_CLUSTER_DOMAIN;
   if (
     typeof domain === 'string' &&
     /^([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(domain)
@@ -67,7 +67,7 @@ const clusterDomain = (request: RunFunctionRequest): string => {
     return domain;
   }
   throw new Unrenderable(
-    `the step's input.clusterDomain is ${quoted(domain)}; set it to the DNS domain of the Kubernetes cluster, such as ` +
+    `the step's input.clusterDomain is ${formatValue(domain)}; set it to the DNS domain of the Kubernetes cluster, such as ` +
       DEFAULT_CLUSTER_DOMAIN,
   );
 };

@@ -1,10 +1,10 @@
 /** Composes the ConfigMap that applications use to connect to the cluster. */
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
-import { clientServiceName, clusterLabels, connectionName, PORTS, TLS_FILES } from '../../api/names.ts';
-import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Cluster, record } from '../composing/cluster.ts';
+import { clientServiceName, clusterLabels, connectionConfigMapName, PORTS, TLS_FILES } from '../../api/names.ts';
+import { buildMetadata } from '../composing/additional-metadata.ts';
+import { asRecord, type Cluster } from '../composing/cluster.ts';
+import { hasFinishedBootstrap, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
 import type { Resource, RunFunctionRequest } from '../composing/exchange.ts';
-import { hasExisted, isText, quorumOf } from '../composing/settling.ts';
 import { isDeleting } from '../composing/slots.ts';
 
 export const CONNECTION_KEY = 'connection';
@@ -15,28 +15,28 @@ export const CONNECTION_KEY = 'connection';
  */
 export const connection = (request: RunFunctionRequest, cluster: Cluster): Resource => {
   const observed = request.observed?.resources?.[CONNECTION_KEY]?.resource;
-  const before = record(record(observed).data);
+  const before = asRecord(asRecord(observed).data);
   const host = `${clientServiceName(cluster.name)}.${cluster.namespace}.svc:${PORTS.client}`;
-  const asked = cluster.spec.tls?.client !== undefined;
-  const reported = quorumOf(request)?.status?.clientCA;
-  const known = isText(reported) ? reported : before[TLS_FILES.ca];
-  const ca = asked && isText(known) ? known : undefined;
+  const wantsTls = cluster.spec.tls?.client !== undefined;
+  const reported = observedQuorum(request)?.status?.clientCA;
+  const known = isNonEmptyString(reported) ? reported : before[TLS_FILES.ca];
+  const ca = wantsTls && isNonEmptyString(known) ? known : undefined;
   // While TLS is being enabled, only some members serve it. The URL changes once all of them do.
-  const encrypted = asked && (ca !== undefined || !hasExisted(quorumOf(request), cluster));
+  const encrypted = wantsTls && (ca !== undefined || !hasFinishedBootstrap(observedQuorum(request), cluster));
   return {
     resource: {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: {
-        name: connectionName(cluster.name),
+        name: connectionConfigMapName(cluster.name),
         namespace: cluster.namespace,
-        ...metadataWith(cluster, clusterLabels(cluster.name)),
+        ...buildMetadata(cluster, clusterLabels(cluster.name)),
       },
       data: {
         endpoints: `${encrypted ? 'https' : 'http'}://${host}`,
         ...(ca === undefined ? {} : { [TLS_FILES.ca]: ca }),
       },
     } satisfies ConfigMap,
-    ready: observed !== undefined && !isDeleting(observed) && (!asked || ca !== undefined) ? 'True' : 'False',
+    ready: observed !== undefined && !isDeleting(observed) && (!wantsTls || ca !== undefined) ? 'True' : 'False',
   };
 };

@@ -1,16 +1,16 @@
 /** The Exposed condition, which reports ways to bypass the TLS and authentication that the spec configures. */
-import { checksNames } from '../../api/allowed-names.ts';
+import { supportsAllowedHostnames } from '../../api/allowed-names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { conditionOf } from '../composing/conditions.ts';
+import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
+import { findCondition } from '../composing/conditions.ts';
 import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
-import { hasExisted, quorumOf } from '../composing/settling.ts';
-import { isShared } from '../composing/shared-issuer.ts';
+import { isSharedIssuer } from '../composing/shared-issuer.ts';
 
 type Gap = { readonly reason: Reason; readonly message: string };
 
 /** The gaps, most severe first. They are only reported, because such specs have always been accepted. */
-const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
+const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
   const { client, peer } = spec.tls ?? {};
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
@@ -25,7 +25,7 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
           } as const,
         ]
       : []),
-    ...(peers !== undefined && isShared(peers) && !checksNames(version)
+    ...(peers !== undefined && isSharedIssuer(peers) && !supportsAllowedHostnames(version)
       ? [
           {
             reason: 'IssuerShared',
@@ -35,7 +35,7 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
           } as const,
         ]
       : []),
-    ...(clients !== undefined && isShared(clients)
+    ...(clients !== undefined && isSharedIssuer(clients)
       ? [
           {
             reason: 'IssuerShared',
@@ -49,11 +49,11 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
 };
 
 /** Undefined without TLS, where the spec requests no protection. TLS cannot be removed, so this never goes stale. */
-export const exposed = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
+export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
   if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
-  const quorum = quorumOf(request);
-  const enforced = conditionOf(quorum, 'SecurityEnforced');
-  const gaps = [...gapsOf(cluster), ...(enforced?.status === 'False' ? [enforced] : [])];
+  const quorum = observedQuorum(request);
+  const enforced = findCondition(quorum, 'SecurityEnforced');
+  const gaps = [...findGaps(cluster), ...(enforced?.status === 'False' ? [enforced] : [])];
   const [worst] = gaps;
   if (worst !== undefined) {
     const message = gaps.map((gap) => gap.message).join('. ');
@@ -62,7 +62,7 @@ export const exposed = (request: RunFunctionRequest, cluster: Cluster): Conditio
   // The controller's status may be older than the spec. A cluster that has never run has no member without TLS.
   const isAuthPending =
     cluster.spec.auth?.enabled === true && cluster.replicas > 0 && quorum?.status?.authEnabled !== true;
-  return isAuthPending || (enforced === undefined && hasExisted(quorum, cluster))
+  return isAuthPending || (enforced === undefined && hasFinishedBootstrap(quorum, cluster))
     ? {
         type: 'Exposed',
         status: 'Unknown',

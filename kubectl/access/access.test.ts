@@ -14,11 +14,11 @@ import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { connect, readKubeconfigs } from './access.ts';
 
-const root = issue({ subject: 'company', authority: true });
+const root = issue({ subject: 'company', isCA: true });
 /** An intermediate CA. As for kubectl, the kubeconfig need not contain the root. */
-const ca = issue({ subject: 'kubernetes', issuer: root, authority: true });
-const served = issue({ subject: 'api', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['api.internal'] });
-const person = issue({ subject: 'people', commonName: 'alice', issuer: ca, usages: [CLIENT_AUTH] });
+const ca = issue({ subject: 'kubernetes', issuer: root, isCA: true });
+const serverCert = issue({ subject: 'api', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['api.internal'] });
+const clientCert = issue({ subject: 'people', commonName: 'alice', issuer: ca, usages: [CLIENT_AUTH] });
 
 const listen = async (t: TestContext, server: Server): Promise<number> => {
   server.listen(0, '127.0.0.1');
@@ -33,8 +33,8 @@ const apiServer = (t: TestContext): Promise<number> =>
     t,
     createServer(
       {
-        cert: served.certificate,
-        key: served.key,
+        cert: serverCert.certificate,
+        key: serverCert.key,
         ca: ca.certificate + root.certificate,
         requestCert: true,
         rejectUnauthorized: true,
@@ -47,22 +47,22 @@ const apiServer = (t: TestContext): Promise<number> =>
     ),
   );
 
-const folderOf = async (t: TestContext): Promise<string> => {
-  const folder = await mkdtemp(join(tmpdir(), 'kubeconfig-'));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
+const createTempDir = async (t: TestContext): Promise<string> => {
+  const directory = await mkdtemp(join(tmpdir(), 'kubeconfig-'));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
 };
 
 /** Writes a YAML kubeconfig with some credentials inline and others in files next to it. */
 const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): Promise<string> => {
-  const folder = await folderOf(t);
-  await writeFile(join(folder, 'ca.pem'), ca.certificate);
-  await writeFile(join(folder, 'token'), 'word\n');
+  const directory = await createTempDir(t);
+  await writeFile(join(directory, 'ca.pem'), ca.certificate);
+  await writeFile(join(directory, 'token'), 'word\n');
   const server = `https://127.0.0.1:${port}`;
   const data = (pem: string): string => Buffer.from(pem).toString('base64');
   const user = {
-    'client-certificate-data': data(person.certificate),
-    'client-key-data': data(person.key),
+    'client-certificate-data': data(clientCert.certificate),
+    'client-key-data': data(clientCert.key),
     tokenFile: 'token',
   };
   const config = {
@@ -76,11 +76,11 @@ const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): P
     ],
     users: [{ name: 'x', user }],
   };
-  await writeFile(join(folder, 'config'), stringify(config));
-  return join(folder, 'config');
+  await writeFile(join(directory, 'config'), stringify(config));
+  return join(directory, 'config');
 };
 
-const whoAsks = async (t: TestContext, config: string): Promise<string | undefined> => {
+const callerIdentity = async (t: TestContext, config: string): Promise<string | undefined> => {
   const { access } = await connect({ kubeconfig: config, as: 'bob' }, {}, false);
   t.after(() => access.close());
   const found = await createKube({ access }).get({ resource: resources.namespaces, name: 'x' });
@@ -89,16 +89,16 @@ const whoAsks = async (t: TestContext, config: string): Promise<string | undefin
 
 test('authenticates with a certificate and a token, and verifies the server against tls-server-name', async (t) => {
   const port = await apiServer(t);
-  assert.equal(await whoAsks(t, await kubeconfig(t, port)), 'alice|Bearer word|bob');
-  await assert.rejects(whoAsks(t, await kubeconfig(t, port, { 'tls-server-name': 'other' })), /Unavailable/);
+  assert.equal(await callerIdentity(t, await kubeconfig(t, port)), 'alice|Bearer word|bob');
+  await assert.rejects(callerIdentity(t, await kubeconfig(t, port, { 'tls-server-name': 'other' })), /Unavailable/);
 });
 
 test("uses the kubeconfig's proxy", async (t) => {
   const port = await apiServer(t);
-  const asked: string[] = [];
+  const tunnels: string[] = [];
   const proxy = createHttpServer();
   proxy.on('connect', ({ url = '' }, client) => {
-    asked.push(url);
+    tunnels.push(url);
     const server = connectTcp(port, '127.0.0.1', () => {
       client.write('HTTP/1.1 200 OK\r\n\r\n');
       server.pipe(client).pipe(server);
@@ -107,26 +107,26 @@ test("uses the kubeconfig's proxy", async (t) => {
   });
   const proxyPort = await listen(t, proxy);
   const config = await kubeconfig(t, port, { 'proxy-url': `http://127.0.0.1:${proxyPort}` });
-  assert.equal(await whoAsks(t, config), 'alice|Bearer word|bob');
-  assert.deepEqual(asked, [`127.0.0.1:${port}`]);
+  assert.equal(await callerIdentity(t, config), 'alice|Bearer word|bob');
+  assert.deepEqual(tunnels, [`127.0.0.1:${port}`]);
   await assert.rejects(
-    whoAsks(t, await kubeconfig(t, port, { 'proxy-url': 'socks5://x' })),
+    callerIdentity(t, await kubeconfig(t, port, { 'proxy-url': 'socks5://x' })),
     /Use an http or https proxy/,
   );
 });
 
 test('names a kubeconfig that is not valid YAML without quoting its content', async (t) => {
-  const path = join(await folderOf(t), 'config');
+  const path = join(await createTempDir(t), 'config');
   await writeFile(path, 'token: "geheim\n  x: [');
   await assert.rejects(readKubeconfigs(path, {}), { message: `${path} is not valid YAML.` });
 });
 
 test('skips missing files in KUBECONFIG, but requires at least one', async (t) => {
-  const there = await kubeconfig(t, 1);
-  const found = await readKubeconfigs(undefined, { KUBECONFIG: `/nix:${there}` });
+  const existing = await kubeconfig(t, 1);
+  const found = await readKubeconfigs(undefined, { KUBECONFIG: `/nix:${existing}` });
   assert.deepEqual(
     found.map(({ path }) => path),
-    [there],
+    [existing],
   );
   await assert.rejects(readKubeconfigs(undefined, { KUBECONFIG: '/nix:/nax' }), /No kubeconfig found at \/nix, \/nax/);
 });

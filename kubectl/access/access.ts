@@ -6,10 +6,17 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { present } from '../../api/present.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
-import { runPlugin } from './exec-plugin.ts';
-import { type AccessFlags, type ConfigFile, KubeconfigProblem, type Login, loginOf, type Pem } from './kubeconfig.ts';
+import { runCredentialPlugin } from './exec-plugin.ts';
+import {
+  type AccessFlags,
+  type ConfigFile,
+  KubeconfigError,
+  type Login,
+  type Pem,
+  resolveLogin,
+} from './kubeconfig.ts';
 
-const isAbsent = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT';
+const isNotFound = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT';
 
 const parse = async (path: string, source: string): Promise<unknown> => {
   try {
@@ -17,18 +24,18 @@ const parse = async (path: string, source: string): Promise<unknown> => {
     return (await import('yaml')).parse(source);
   } catch {
     // The parser's error would quote the line, which may contain a token.
-    throw new KubeconfigProblem(`${path} is not valid YAML.`);
+    throw new KubeconfigError(`${path} is not valid YAML.`);
   }
 };
 
 const read = async (path: string): Promise<ConfigFile | undefined> => {
   try {
     const full = resolve(path);
-    return { path, folder: dirname(full), content: await parse(path, await readFile(full, 'utf8')) };
+    return { path, directory: dirname(full), content: await parse(path, await readFile(full, 'utf8')) };
   } catch (error) {
-    if (isAbsent(error)) return undefined;
-    if (error instanceof KubeconfigProblem) throw error;
-    throw new KubeconfigProblem(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}.`);
+    if (isNotFound(error)) return undefined;
+    if (error instanceof KubeconfigError) throw error;
+    throw new KubeconfigError(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}.`);
   }
 };
 
@@ -42,45 +49,45 @@ export const readKubeconfigs = async (flag: string | undefined, env: NodeJS.Proc
   const found = (await Promise.all(paths.map(read))).filter((file) => file !== undefined);
   const isInPod = flag === undefined && named.length === 0 && (env.KUBERNETES_SERVICE_HOST ?? '') !== '';
   if (found.length > 0 || isInPod) return found;
-  throw new KubeconfigProblem(
+  throw new KubeconfigError(
     `No kubeconfig found at ${paths.join(', ')}. Specify one with --kubeconfig or the KUBECONFIG variable.`,
   );
 };
 
-const pemText = async (pem: Pem | undefined): Promise<string | undefined> => {
+const readPem = async (pem: Pem | undefined): Promise<string | undefined> => {
   if (pem === undefined || 'pem' in pem) return pem?.pem;
   try {
     return await readFile(pem.file, 'utf8');
   } catch (error) {
-    const why = isAbsent(error) ? 'does not exist' : 'cannot be read';
-    throw new KubeconfigProblem(`${pem.file}, which your kubeconfig references, ${why}.`);
+    const why = isNotFound(error) ? 'does not exist' : 'cannot be read';
+    throw new KubeconfigError(`${pem.file}, which your kubeconfig references, ${why}.`);
   }
 };
 
 /** A few concurrent requests are faster than sequential ones, but each additional connection costs a TLS handshake. */
 const MAX_CONNECTIONS = 3;
 
-const proxyOf = ({ proxy }: Login, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined => {
+const proxyEnvFor = ({ proxy }: Login, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined => {
   if (proxy === undefined) return env.HTTPS_PROXY || env.https_proxy ? env : undefined;
   if (/^https?:/.test(proxy)) return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy };
-  throw new KubeconfigProblem('The proxy-url in your kubeconfig is not supported. Use an http or https proxy.');
+  throw new KubeconfigError('The proxy-url in your kubeconfig is not supported. Use an http or https proxy.');
 };
 
-const credentialsFor = async (login: Login, env: NodeJS.ProcessEnv, canAsk: boolean): Promise<KubeCredentials> => {
-  const plugin = login.exec === undefined ? {} : await runPlugin(login.exec, canAsk);
-  const inFile = login.tokenFile === undefined ? undefined : await pemText({ file: login.tokenFile });
+const loadCredentials = async (login: Login, env: NodeJS.ProcessEnv, canPrompt: boolean): Promise<KubeCredentials> => {
+  const plugin = login.exec === undefined ? {} : await runCredentialPlugin(login.exec, canPrompt);
+  const inFile = login.tokenFile === undefined ? undefined : await readPem({ file: login.tokenFile });
   const token = inFile?.trim() ?? login.token ?? plugin.token;
   const authorization =
     token !== undefined ? `Bearer ${token}` : login.basic !== undefined ? `Basic ${login.basic}` : undefined;
   const options = {
     keepAlive: true,
     maxSockets: MAX_CONNECTIONS,
-    ...present({ proxyEnv: proxyOf(login, env) }),
+    ...present({ proxyEnv: proxyEnvFor(login, env) }),
   };
   const tls = present({
-    ca: await pemText(login.ca),
-    cert: (await pemText(login.certificate)) ?? plugin.certificate,
-    key: (await pemText(login.key)) ?? plugin.key,
+    ca: await readPem(login.ca),
+    cert: (await readPem(login.certificate)) ?? plugin.certificate,
+    key: (await readPem(login.key)) ?? plugin.key,
     servername: login.serverName,
     // kubectl also trusts an intermediate CA without its root.
     allowPartialTrustChain: true,
@@ -102,23 +109,23 @@ export type Connected = {
 /** In a Pod without a kubeconfig, kubectl uses the Pod's service account. */
 const connectInPod = async ({ namespace, server, as }: AccessFlags, env: NodeJS.ProcessEnv): Promise<Connected> => {
   if (server !== undefined || as !== undefined) {
-    throw new KubeconfigProblem('--server and --as require a kubeconfig. Specify one with --kubeconfig.');
+    throw new KubeconfigError('--server and --as require a kubeconfig. Specify one with --kubeconfig.');
   }
   const { podAccess } = await import('../../runtime/adapters/kube/kube-access.ts');
   const access = await podAccess(env);
   return { access, namespace: namespace ?? access.namespace ?? 'default' };
 };
 
-export const connect = async (flags: AccessFlags, env: NodeJS.ProcessEnv, canAsk: boolean): Promise<Connected> => {
+export const connect = async (flags: AccessFlags, env: NodeJS.ProcessEnv, canPrompt: boolean): Promise<Connected> => {
   const files = await readKubeconfigs(flags.kubeconfig, env);
   if (files.length === 0) return await connectInPod(flags, env);
-  const login = loginOf(files, flags, Date.now());
+  const login = resolveLogin(files, flags, Date.now());
   let current: Promise<KubeCredentials> | undefined;
   const access: KubeAccess = {
     server: new URL(login.server),
     namespace: login.namespace,
     credentials: () => {
-      current ??= credentialsFor(login, env, canAsk);
+      current ??= loadCredentials(login, env, canPrompt);
       return current;
     },
     expire: () => {

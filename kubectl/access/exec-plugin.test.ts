@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runPlugin } from './exec-plugin.ts';
+import { runCredentialPlugin } from './exec-plugin.ts';
 import type { ExecPlugin } from './kubeconfig.ts';
 
 const plugin = (script: string): ExecPlugin => ({
@@ -10,14 +10,14 @@ const plugin = (script: string): ExecPlugin => ({
   env: { WHO: 'me' },
   installHint: 'Install it by x.',
   interactive: true,
-  folder: '/',
+  directory: '/',
 });
 
 describe('a credential plugin', () => {
   it('is informed whether it may prompt, and its token is used', async () => {
     const script = `const { apiVersion, kind, spec } = JSON.parse(process.env.KUBERNETES_EXEC_INFO);
       console.log(JSON.stringify({ apiVersion, kind, status: { token: process.env.WHO + '/' + spec.interactive } }))`;
-    assert.deepEqual(await runPlugin(plugin(script), false), { token: 'me/false' });
+    assert.deepEqual(await runCredentialPlugin(plugin(script), false), { token: 'me/false' });
   });
 
   it('is named on failure, with its install hint and without its output', async () => {
@@ -29,10 +29,10 @@ describe('a credential plugin', () => {
         /\/nix\/login in your kubeconfig could not be run: ENOENT\. Install it by x\.$/,
       ],
     ];
-    for (const [one, says] of cases) {
+    for (const [one, expected] of cases) {
       await assert.rejects(
-        runPlugin(one, false),
-        (error: Error) => says.test(error.message) && !/geheim/.test(error.message),
+        runCredentialPlugin(one, false),
+        (error: Error) => expected.test(error.message) && !/geheim/.test(error.message),
       );
     }
   });

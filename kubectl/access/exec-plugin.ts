@@ -1,21 +1,25 @@
 /** Runs a kubeconfig's exec credential plugin, such as a cloud provider's. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type ExecPlugin, KubeconfigProblem } from './kubeconfig.ts';
+import { type ExecPlugin, KubeconfigError } from './kubeconfig.ts';
 
-export type PluginLogin = { readonly token?: string; readonly certificate?: string; readonly key?: string };
+export type PluginCredentials = { readonly token?: string; readonly certificate?: string; readonly key?: string };
 
 const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
 
-/** `canAsk` is whether there is a terminal on which the plugin may prompt. */
-export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<PluginLogin> => {
+/** `canPrompt` is whether there is a terminal on which the plugin may prompt. */
+export const runCredentialPlugin = async (plugin: ExecPlugin, canPrompt: boolean): Promise<PluginCredentials> => {
   const { apiVersion, command, args, env, installHint, interactive, cluster } = plugin;
-  const asks = interactive && canAsk;
-  const info = { apiVersion, kind: 'ExecCredential', spec: { interactive: asks, ...(cluster && { cluster }) } };
+  const isInteractive = interactive && canPrompt;
+  const info = {
+    apiVersion,
+    kind: 'ExecCredential',
+    spec: { interactive: isInteractive, ...(cluster && { cluster }) },
+  };
   const child = spawn(command, args, {
     env: { ...process.env, ...env, KUBERNETES_EXEC_INFO: JSON.stringify(info) },
     // The user sees the plugin's stderr. Its stdout contains the credentials, so it is captured.
-    stdio: [asks ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+    stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
   const chunks: Buffer[] = [];
   child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -25,10 +29,10 @@ export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<Pl
     [code] = await once(child, 'close');
   } catch (error) {
     const why = error instanceof Error && 'code' in error ? String(error.code) : 'failed to start';
-    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig could not be run: ${why}.${hint}`);
+    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig could not be run: ${why}.${hint}`);
   }
   if (code !== 0)
-    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig exited with code ${code}.${hint}`);
+    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig exited with code ${code}.${hint}`);
   try {
     const { status } = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { status?: Record<string, unknown> };
     const login = {
@@ -39,6 +43,6 @@ export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<Pl
     return Object.fromEntries(Object.entries(login).filter(([, value]) => value !== undefined));
   } catch {
     // The parser's error would quote the output, which contains the credentials.
-    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig did not print an ExecCredential.`);
+    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig did not print an ExecCredential.`);
   }
 };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type AccessFlags, type ConfigFile, loginOf } from './kubeconfig.ts';
+import { type AccessFlags, type ConfigFile, resolveLogin } from './kubeconfig.ts';
 
 const NOW = Date.parse('2026-01-01T00:00:00Z');
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-const file = (path: string, content: object): ConfigFile => ({ path, folder: `/home/me/${path}.d`, content });
+const file = (path: string, content: object): ConfigFile => ({ path, directory: `/home/me/${path}.d`, content });
 const first = file('a', {
   'current-context': 'prod',
   contexts: [{ name: 'prod', context: { cluster: 'prod', user: 'me', namespace: 'etcd' } }],
@@ -21,7 +21,7 @@ const second = file('b', {
   clusters: [{ name: 'test', cluster: { server: 'https://test:6443', 'insecure-skip-tls-verify': true } }],
   users: [{ name: 'robot', user: { tokenFile: '/run/token', exec: null } }],
 });
-const login = (flags: AccessFlags = {}, files = [first, second]) => loginOf(files, flags, NOW);
+const login = (flags: AccessFlags = {}, files = [first, second]) => resolveLogin(files, flags, NOW);
 
 describe('kubeconfigs', () => {
   it('are merged as in kubectl: the first file that defines a name wins', () => {
@@ -50,7 +50,7 @@ describe('kubeconfigs', () => {
       [{ cluster: 'nix' }, /no server for cluster "nix"/],
       [{ user: 'nix' }, /no user "nix"/],
     ];
-    for (const [flags, says] of refusals) assert.throws(() => login(flags), says);
+    for (const [flags, expected] of refusals) assert.throws(() => login(flags), expected);
     assert.throws(() => login({}, [file('empty', {})]), /no context is selected/);
   });
 

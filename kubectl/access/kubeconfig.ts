@@ -16,7 +16,7 @@ export type AccessFlags = {
 };
 
 /** A parsed kubeconfig file, with the directory against which its relative paths are resolved. */
-export type ConfigFile = { readonly path: string; readonly folder: string; readonly content: unknown };
+export type ConfigFile = { readonly path: string; readonly directory: string; readonly content: unknown };
 
 export type ExecPlugin = {
   readonly apiVersion: string;
@@ -26,7 +26,7 @@ export type ExecPlugin = {
   readonly installHint?: string;
   readonly interactive: boolean;
   /** The directory against which a relative command path is resolved. */
-  readonly folder: string;
+  readonly directory: string;
   /** The cluster information passed to the plugin if `provideClusterInfo` is set. */
   readonly cluster?: Readonly<Record<string, unknown>>;
 };
@@ -53,7 +53,7 @@ export type Login = {
 };
 
 /** An invalid kubeconfig. The message is actionable and never quotes a value that may be a secret. */
-export class KubeconfigProblem extends Error {
+export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError';
 }
 
@@ -67,7 +67,7 @@ const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? va
 type Entry = { readonly value: Fields; readonly file: ConfigFile };
 
 /** As in kubectl, the first file that defines the name wins. */
-const entry = (files: readonly ConfigFile[], list: string, of: string, name: string): Entry | undefined => {
+const findEntry = (files: readonly ConfigFile[], list: string, of: string, name: string): Entry | undefined => {
   for (const file of files) {
     const found = items(fields(file.content)[list]).find((one) => fields(one).name === name);
     if (found !== undefined) return { value: fields(fields(found)[of]), file };
@@ -75,32 +75,32 @@ const entry = (files: readonly ConfigFile[], list: string, of: string, name: str
   return undefined;
 };
 
-const absolute = ({ folder }: ConfigFile, path: string): string =>
-  /^([/\\]|[A-Za-z]:)/.test(path) ? path : `${folder}/${path}`;
+const resolvePath = ({ directory }: ConfigFile, path: string): string =>
+  /^([/\\]|[A-Za-z]:)/.test(path) ? path : `${directory}/${path}`;
 
 /** Inline data takes precedence over a file path. */
 const pem = ({ value, file }: Entry, name: string): Pem | undefined => {
   const data = text(value[`${name}-data`]);
   if (data !== undefined) return { pem: Buffer.from(data, 'base64').toString('utf8') };
   const path = text(value[name]);
-  return path === undefined ? undefined : { file: absolute(file, path) };
+  return path === undefined ? undefined : { file: resolvePath(file, path) };
 };
 
-const where = (files: readonly ConfigFile[]): string => files.map(({ path }) => path).join(', ');
+const formatPaths = (files: readonly ConfigFile[]): string => files.map(({ path }) => path).join(', ');
 
-const pluginOf = ({ value, file }: Entry, cluster: Entry): ExecPlugin | undefined => {
+const parseExecPlugin = ({ value, file }: Entry, cluster: Entry): ExecPlugin | undefined => {
   if (value.exec === undefined || value.exec === null) return undefined;
   const exec = fields(value.exec);
   const command = text(exec.command);
-  if (command === undefined) throw new KubeconfigProblem(`${file.path}: users.exec has no command.`);
+  if (command === undefined) throw new KubeconfigError(`${file.path}: users.exec has no command.`);
   const env = items(exec.env).map(fields);
   return {
     apiVersion: text(exec.apiVersion) ?? 'client.authentication.k8s.io/v1',
-    command: command.includes('/') ? absolute(file, command) : command,
+    command: command.includes('/') ? resolvePath(file, command) : command,
     args: items(exec.args).map(String),
     env: Object.fromEntries(env.map((one) => [String(one.name), String(one.value)])),
     interactive: exec.interactiveMode !== 'Never',
-    folder: file.folder,
+    directory: file.directory,
     ...present({
       installHint: text(exec.installHint),
       cluster:
@@ -122,9 +122,9 @@ const providerToken = ({ value, file }: Entry, now: number): string | undefined 
   if (provider.name === undefined) return undefined;
   const token = text(fields(provider.config)['id-token']);
   const claims = token?.split('.')[1];
-  const ends = Number(/"exp"\s*:\s*(\d+)/.exec(Buffer.from(claims ?? '', 'base64url').toString('utf8'))?.[1]);
-  if (token !== undefined && ends * 1_000 > now) return token;
-  throw new KubeconfigProblem(
+  const expiresAt = Number(/"exp"\s*:\s*(\d+)/.exec(Buffer.from(claims ?? '', 'base64url').toString('utf8'))?.[1]);
+  if (token !== undefined && expiresAt * 1_000 > now) return token;
+  throw new KubeconfigError(
     `${file.path}: the token of auth-provider ${String(provider.name)} has expired. Run "kubectl get namespaces" once so that kubectl renews it.`,
   );
 };
@@ -132,32 +132,34 @@ const providerToken = ({ value, file }: Entry, now: number): string | undefined 
 /**
  * Resolves the server and credentials that the flags and kubeconfigs select. `now` is used to detect an expired token.
  */
-export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: number): Login => {
+export const resolveLogin = (files: readonly ConfigFile[], flags: AccessFlags, now: number): Login => {
   const current = files
     .map(({ content }) => text(fields(content)['current-context']))
     .find((name) => name !== undefined);
   const name = flags.context ?? current;
-  const context = name === undefined ? undefined : entry(files, 'contexts', 'context', name);
+  const context = name === undefined ? undefined : findEntry(files, 'contexts', 'context', name);
   if (context === undefined && (name !== undefined || flags.cluster === undefined)) {
     const known = files.flatMap(({ content }) =>
       items(fields(content).contexts).map((one) => String(fields(one).name)),
     );
-    throw new KubeconfigProblem(
-      `${where(files)}: ${name === undefined ? 'no context is selected' : `there is no context "${name}"`}. ${known.length === 0 ? 'No contexts are defined.' : `Choose one with --context: ${[...new Set(known)].join(', ')}.`}`,
+    throw new KubeconfigError(
+      `${formatPaths(files)}: ${name === undefined ? 'no context is selected' : `there is no context "${name}"`}. ${known.length === 0 ? 'No contexts are defined.' : `Choose one with --context: ${[...new Set(known)].join(', ')}.`}`,
     );
   }
   const clusterName = flags.cluster ?? text(context?.value.cluster) ?? '';
-  const cluster = entry(files, 'clusters', 'cluster', clusterName);
+  const cluster = findEntry(files, 'clusters', 'cluster', clusterName);
   const server = flags.server ?? text(cluster?.value.server);
   if (cluster === undefined || server === undefined) {
-    throw new KubeconfigProblem(
-      `${where(files)}: there is no server for cluster "${clusterName}" of context "${name}".`,
+    throw new KubeconfigError(
+      `${formatPaths(files)}: there is no server for cluster "${clusterName}" of context "${name}".`,
     );
   }
   const userName = flags.user ?? text(context?.value.user);
-  const user = userName === undefined ? undefined : entry(files, 'users', 'user', userName);
+  const user = userName === undefined ? undefined : findEntry(files, 'users', 'user', userName);
   if (userName !== undefined && user === undefined) {
-    throw new KubeconfigProblem(`${where(files)}: there is no user "${userName}", which context "${name}" references.`);
+    throw new KubeconfigError(
+      `${formatPaths(files)}: there is no user "${userName}", which context "${name}" references.`,
+    );
   }
   return {
     context: name ?? clusterName,
@@ -169,15 +171,15 @@ export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: n
       serverName: text(cluster.value['tls-server-name']),
       proxy: text(cluster.value['proxy-url']),
     }),
-    ...(user === undefined ? {} : credentialsOf(user, cluster, now)),
+    ...(user === undefined ? {} : parseCredentials(user, cluster, now)),
     ...present({ impersonate: flags.as ?? text(user?.value.as) }),
   };
 };
 
-const credentialsOf = (user: Entry, cluster: Entry, now: number): Partial<Login> => {
+const parseCredentials = (user: Entry, cluster: Entry, now: number): Partial<Login> => {
   const { value, file } = user;
   if (items(value['as-groups']).length > 0) {
-    throw new KubeconfigProblem(`${file.path}: as-groups is not supported. Use --user to select a user without it.`);
+    throw new KubeconfigError(`${file.path}: as-groups is not supported. Use --user to select a user without it.`);
   }
   const tokenFile = text(value.tokenFile);
   const username = text(value.username);
@@ -185,11 +187,11 @@ const credentialsOf = (user: Entry, cluster: Entry, now: number): Partial<Login>
     certificate: pem(user, 'client-certificate'),
     key: pem(user, 'client-key'),
     token: text(value.token) ?? providerToken(user, now),
-    tokenFile: tokenFile === undefined ? undefined : absolute(file, tokenFile),
+    tokenFile: tokenFile === undefined ? undefined : resolvePath(file, tokenFile),
     basic:
       username === undefined
         ? undefined
         : Buffer.from(`${username}:${text(value.password) ?? ''}`, 'utf8').toString('base64'),
-    exec: pluginOf(user, cluster),
+    exec: parseExecPlugin(user, cluster),
   });
 };

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { type AccessFlags, KubeconfigProblem } from './kubeconfig.ts';
+import { type AccessFlags, KubeconfigError } from './kubeconfig.ts';
 
 const FLAGS = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as'] as const satisfies (keyof AccessFlags)[];
 
@@ -31,7 +31,7 @@ export const runKubectl = async (
     const [code] = await once(child, 'close');
     return typeof code === 'number' ? code : 1;
   } catch {
-    throw new KubeconfigProblem(NO_KUBECTL);
+    throw new KubeconfigError(NO_KUBECTL);
   }
 };
 
@@ -51,39 +51,39 @@ export const readKubectl = async (args: readonly string[], signal: AbortSignal):
   const code = new Promise((resolve) => child.once('close', resolve));
   // Without a listener, a failure to spawn would crash this process.
   child.on('error', () => child.stdout.destroy());
-  let said = '';
+  let stdout = '';
   try {
     for await (const chunk of child.stdout.setEncoding('utf8')) {
-      said += chunk;
-      if (said.length <= MAX_CHARACTERS) continue;
+      stdout += chunk;
+      if (stdout.length <= MAX_CHARACTERS) continue;
       child.kill();
       return undefined;
     }
   } catch {
     return undefined;
   }
-  return said === '' && (await code) !== 0 ? undefined : said;
+  return stdout === '' && (await code) !== 0 ? undefined : stdout;
 };
 
 /** Runs kubectl with `input` on stdin, and returns its stdout and stderr. */
-export const askKubectl = async (
+export const runKubectlWithInput = async (
   args: readonly string[],
   input: string,
   signal: AbortSignal,
-): Promise<{ readonly said: string; readonly complaint: string }> => {
+): Promise<{ readonly stdout: string; readonly stderr: string }> => {
   const child = spawn('kubectl', args, { signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]) });
   const failed = new Promise<never>((_, reject) => child.once('error', reject));
   // kubectl may exit before reading all input, in which case its own error is the one to report.
   child.stdin.on('error', () => {});
   child.stdin.end(input);
   try {
-    const [said, complaint] = await Promise.race([Promise.all([text(child.stdout), text(child.stderr)]), failed]);
-    return { said, complaint };
+    const [stdout, stderr] = await Promise.race([Promise.all([text(child.stdout), text(child.stderr)]), failed]);
+    return { stdout, stderr };
   } catch (error) {
     if (error instanceof Error && error.name === 'AbortError') {
-      throw new KubeconfigProblem('kubectl timed out waiting for the API server.');
+      throw new KubeconfigError('kubectl timed out waiting for the API server.');
     }
-    throw new KubeconfigProblem(NO_KUBECTL);
+    throw new KubeconfigError(NO_KUBECTL);
   }
 };
 
@@ -91,7 +91,7 @@ export const askKubectl = async (
 export async function* streamKubectl(args: readonly string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
   const failure = Promise.all([once(child, 'close'), text(child.stderr)]).then(
-    ([[code], complaint]) => (code === 0 ? undefined : complaint.trim()),
+    ([[code], stderr]) => (code === 0 ? undefined : stderr.trim()),
     () => NO_KUBECTL,
   );
   try {

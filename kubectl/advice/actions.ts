@@ -45,16 +45,16 @@ export const RUNTIME_LABEL = `app.kubernetes.io/name=${RUNTIME}`;
 /** Selects by label, because `kubectl logs deployment/…` reads a single Pod, which may be a standby replica. */
 export const RUNTIME_PODS = `-l ${RUNTIME_LABEL} --prefix`;
 
-export type Offer = (subject: Subject, kubectl: Kubectl) => readonly Action[];
+export type ActionBuilder = (subject: Subject, kubectl: Kubectl) => readonly Action[];
 
-export const edit =
-  (what: string, verb = 'correct'): Offer =>
+export const editField =
+  (what: string, verb = 'correct'): ActionBuilder =>
   ({ cluster }, kubectl) => [
     { purpose: `${verb} ${what} in the EtcdCluster`, command: kubectl(`edit etcdcluster ${cluster}`) },
   ];
 
 /** Also offers a rollback, since the running version is the quickest fix. */
-export const image: Offer = ({ cluster, formerVersion }, kubectl) => {
+export const fixImage: ActionBuilder = ({ cluster, formerVersion }, kubectl) => {
   const correct = 'correct version, image.repository or imagePullSecrets in the EtcdCluster';
   return [
     {
@@ -65,50 +65,50 @@ export const image: Offer = ({ cluster, formerVersion }, kubectl) => {
 };
 
 /** Exported so that the web UI, which refreshes automatically, can omit this action. */
-export const WATCH =
+export const WATCH_PURPOSE =
   'wait: this should resolve automatically. If nothing changes within five minutes, run explain again';
 
-export const watch: Offer = ({ cluster, member, serving, state }, kubectl) =>
+export const watch: ActionBuilder = ({ cluster, member, serving, state }, kubectl) =>
   // Waiting does not help if the cluster needs the user, or if a member has failed and there is no quorum to replace
   // it.
   (member !== undefined && serving === false) || state === 'NeedsAction'
     ? []
-    : [{ purpose: WATCH, command: kubectl(`etcd status ${cluster} --watch`) }];
+    : [{ purpose: WATCH_PURPOSE, command: kubectl(`etcd status ${cluster} --watch`) }];
 
 /** Describes the Pod of the member if it is known, otherwise all Pods of the cluster. */
-export const describe: Offer = ({ cluster, pod }, kubectl) => [
+export const describePod: ActionBuilder = ({ cluster, pod }, kubectl) => [
   {
     purpose: 'check the status and events of the Pod',
     command: kubectl(pod === undefined ? `describe pod -l ${LABELS.cluster}=${cluster}` : `describe pod ${pod}`),
   },
 ];
 
-export const logs =
-  (options: string): Offer =>
+export const showEtcdLogs =
+  (options: string): ActionBuilder =>
   ({ pod }, kubectl) =>
     pod === undefined
       ? []
       : [{ purpose: 'check the latest etcd logs', command: kubectl(`logs ${pod} --tail=50${options}`) }];
 
 /** A hung process and a stalled disk cannot be told apart from outside. */
-export const silent: Offer = (subject, kubectl) => [
+export const diagnoseUnresponsive: ActionBuilder = (subject, kubectl) => [
   ...watch(subject, kubectl).map(({ command }) => ({
     purpose: 'wait two minutes, and do not delete anything',
     command,
   })),
-  ...logs('')(subject, kubectl).map(({ command }) => ({
+  ...showEtcdLogs('')(subject, kubectl).map(({ command }) => ({
     purpose:
       'if it persists or recurs, check the etcd logs. If they show "slow fdatasync" or "took too long", reduce other load on the node\'s disk or raise the CPU limit',
     command,
   })),
 ];
 
-export const runtime: Offer = (_, kubectl) => [
+export const checkOperator: ActionBuilder = (_, kubectl) => [
   { purpose: 'check that the operator is running', command: kubectl(`get deployment/${RUNTIME}`, SYSTEM_NAMESPACE) },
   { purpose: 'check the operator logs', command: kubectl(`logs ${RUNTIME_PODS} --tail=50`, SYSTEM_NAMESPACE) },
 ];
 
-export const nodeAway: Offer = ({ node: name, serving, state, details }, kubectl) => [
+export const handleLostNode: ActionBuilder = ({ node: name, serving, state, details }, kubectl) => [
   {
     purpose:
       details?.etcdReachable === true
@@ -128,19 +128,19 @@ export const nodeAway: Offer = ({ node: name, serving, state, details }, kubectl
       ]),
 ];
 
-export const nodes =
-  (purpose: string): Offer =>
+export const listNodes =
+  (purpose: string): ActionBuilder =>
   (_, kubectl) => [{ purpose, command: kubectl('get nodes', null) }];
 /** Warns against deleting Nodes, because each NodeLost message mentions a replacement, which requires quorum. */
-export const nodesBack: Offer = (subject, kubectl) =>
+export const bringNodesBack: ActionBuilder = (subject, kubectl) =>
   subject.mostLostData === true
     ? []
-    : nodes(
+    : listNodes(
         'find the nodes that are not ready and bring them back. Do not delete them, because members cannot be replaced without quorum',
       )(subject, kubectl);
 
 /** Members that restart at the same time look like a quorum loss for a few seconds. */
-export const mayReturn: Offer = ({ cluster, details }, kubectl) =>
+export const waitForQuorum: ActionBuilder = ({ cluster, details }, kubectl) =>
   details?.quorumMayReturn === true
     ? [
         {
@@ -150,25 +150,25 @@ export const mayReturn: Offer = ({ cluster, details }, kubectl) =>
       ]
     : [];
 
-export const recovery: Offer = ({ cluster }, kubectl) => [
+export const startRecovery: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'start the guided recovery from quorum loss', command: kubectl(`etcd recover ${cluster}`) },
 ];
 
-export const retry =
-  (purpose: string): Offer =>
+export const retryMember =
+  (purpose: string): ActionBuilder =>
   ({ member }, kubectl) =>
     member === undefined ? [] : [{ purpose, command: kubectl(`etcd retry ${member}`) }];
 
-export const snapshots: Offer = ({ cluster }, kubectl) => [
+export const listSnapshots: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'list the snapshots and check which are usable', command: kubectl(`etcd snapshot list ${cluster}`) },
 ];
 
-export const policies: Offer = ({ cluster }, kubectl) => [
+export const showPolicies: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'show the defaults and limits that policies apply', command: kubectl(`etcd policy ${cluster}`) },
 ];
 
 /** Only a policy or a webhook can add something to a member Pod that the EtcdCluster has no field for. */
-export const changedPod: Offer = ({ cluster }, kubectl) => [
+export const findPodPatch: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose:
       'if the message or an event names a missing object, create it. Otherwise, find the EtcdPolicy that patches the Pods and ask its owner to revert the patch. If there is none, the cause is a webhook or the node',
@@ -176,33 +176,33 @@ export const changedPod: Offer = ({ cluster }, kubectl) => [
   },
 ];
 
-export const secrets: Offer = ({ cluster }, kubectl) => [
+export const showSecretRefs: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'check which Secrets the EtcdCluster references', command: kubectl(`get etcdcluster ${cluster} -o yaml`) },
 ];
 
-export const issuance: Offer = (_, kubectl) => [
+export const checkCertManager: ActionBuilder = (_, kubectl) => [
   {
     purpose: 'check the status of the cert-manager resources',
     command: kubectl('describe certificates,certificaterequests'),
   },
 ];
 
-export const all =
-  (...offers: readonly Offer[]): Offer =>
+export const combine =
+  (...builders: readonly ActionBuilder[]): ActionBuilder =>
   (subject, kubectl) =>
-    offers.flatMap((offer) => offer(subject, kubectl));
+    builders.flatMap((build) => build(subject, kubectl));
 
-export const storage: Offer = (_, kubectl) => [
+export const listStorageClasses: ActionBuilder = (_, kubectl) => [
   {
     purpose: 'list the StorageClasses and check whether they allow expansion',
     command: kubectl('get storageclasses', null),
   },
 ];
 
-export const restores: Offer = (_, kubectl) => [
+export const describeRestores: ActionBuilder = (_, kubectl) => [
   { purpose: 'check the progress of the restore', command: kubectl('describe etcdrestores') },
 ];
 
-export const defrags: Offer = (_, kubectl) => [
+export const describeDefrags: ActionBuilder = (_, kubectl) => [
   { purpose: 'check the progress of the defragmentation', command: kubectl('describe etcddefrags') },
 ];

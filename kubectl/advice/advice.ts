@@ -1,55 +1,59 @@
 /** Looks up the meaning of a reason and its remedy for the affected object. */
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import type { Action, Kubectl, Offer, Subject } from './actions.ts';
+import type { Action, ActionBuilder, Kubectl, Subject } from './actions.ts';
 import { REMEDIES, type RemedyDefinition } from './remedies.ts';
 
 export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
 
 /** Reasons that Crossplane sets on an EtcdCluster. They are described here because only the plugin uses them. */
-const CROSSPLANE: Readonly<Record<string, { readonly means: string; readonly offer: Offer }>> = {
-  ReconcilePaused: {
-    means:
-      'Crossplane reconciliation is paused for this EtcdCluster, so edits have no effect. The members keep running.',
-    offer: ({ cluster }, kubectl) => [
-      { purpose: 'resume reconciliation', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
-    ],
-  },
-  ReconcileError: {
-    means: 'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. The members keep running.',
-    offer: (_, kubectl) => [
-      {
-        purpose: 'check that the composition function is healthy',
-        command: kubectl('get functions.pkg.crossplane.io', null),
-      },
-      {
-        purpose: 'check the Crossplane logs',
-        command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
-      },
-    ],
-  },
-};
+const CROSSPLANE_REASONS: Readonly<Record<string, { readonly description: string; readonly suggest: ActionBuilder }>> =
+  {
+    ReconcilePaused: {
+      description:
+        'Crossplane reconciliation is paused for this EtcdCluster, so edits have no effect. The members keep running.',
+      suggest: ({ cluster }, kubectl) => [
+        { purpose: 'resume reconciliation', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
+      ],
+    },
+    ReconcileError: {
+      description: 'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. The members keep running.',
+      suggest: (_, kubectl) => [
+        {
+          purpose: 'check that the composition function is healthy',
+          command: kubectl('get functions.pkg.crossplane.io', null),
+        },
+        {
+          purpose: 'check the Crossplane logs',
+          command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
+        },
+      ],
+    },
+  };
 
 const isReason = (reason: string): reason is Reason => Object.hasOwn(REASONS, reason);
 
-const ofCrossplane = (reason: string) => (Object.hasOwn(CROSSPLANE, reason) ? CROSSPLANE[reason] : undefined);
+const findCrossplaneReason = (reason: string) =>
+  Object.hasOwn(CROSSPLANE_REASONS, reason) ? CROSSPLANE_REASONS[reason] : undefined;
 
 /** The description of a reason from api/reasons.ts. Undefined for reasons that other components set. */
-export const meaningOf = (reason: string, member: string | undefined): string | undefined =>
-  isReason(reason) ? REASONS[reason].replaceAll(/\bNAME\b/g, member ?? 'NAME') : ofCrossplane(reason)?.means;
+export const describeReason = (reason: string, member: string | undefined): string | undefined =>
+  isReason(reason)
+    ? REASONS[reason].replaceAll(/\bNAME\b/g, member ?? 'NAME')
+    : findCrossplaneReason(reason)?.description;
 
 /**
  * Drops anything that is not a valid object name. Status fields are untrusted text, and these names end up in commands
  * that the user pastes into a shell.
  */
-const ifName = (name: string | undefined): string | undefined =>
+const safeName = (name: string | undefined): string | undefined =>
   name !== undefined && /^[a-z0-9.-]+$/.test(name) ? name : undefined;
 
 export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): Remedy => {
   // A Pod that is waiting for its volume's node is unscheduled, so only the details name that node.
   const { member, pod, node = subject.details?.node } = subject;
-  const safe = { ...subject, member: ifName(member), pod: ifName(pod), node: ifName(node) };
+  const safe = { ...subject, member: safeName(member), pod: safeName(pod), node: safeName(node) };
   const remedies: Readonly<Partial<Record<Reason, RemedyDefinition>>> = REMEDIES;
-  const remedy: RemedyDefinition | undefined = isReason(reason) ? remedies[reason] : ofCrossplane(reason);
-  return { actions: remedy?.offer(safe, kubectl) ?? [], ...present({ page: remedy?.page }) };
+  const remedy: RemedyDefinition | undefined = isReason(reason) ? remedies[reason] : findCrossplaneReason(reason);
+  return { actions: remedy?.suggest(safe, kubectl) ?? [], ...present({ page: remedy?.page }) };
 };

@@ -5,10 +5,10 @@
 
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { removableMemberID } from '../cluster/details.ts';
-import { edit, type Offer, type Subject, snapshots, watch } from './actions.ts';
+import { type ActionBuilder, editField, listSnapshots, type Subject, watch } from './actions.ts';
 
 /** A Pod and its volume have the same name. */
-export const volume: Offer = ({ pod }, kubectl) =>
+export const describeVolume: ActionBuilder = ({ pod }, kubectl) =>
   pod === undefined
     ? []
     : [
@@ -18,14 +18,14 @@ export const volume: Offer = ({ pod }, kubectl) =>
         },
       ];
 
-export const pastRepairs: Offer = ({ cluster }, kubectl) => [
+export const showPastRepairs: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose: "see when it failed, then check the node's logs at those times for disk errors and for disk cleanup jobs",
     command: kubectl(`etcd timeline ${cluster}`),
   },
 ];
 
-export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
+export const replaceRejectedMember: ActionBuilder = ({ member, serving }, kubectl) =>
   member === undefined || serving !== true
     ? []
     : [
@@ -37,7 +37,7 @@ export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
       ];
 
 /** The only member of a cluster cannot be replaced, and the operator never lets the revision decrease. */
-export const backToSnapshot: Offer = ({ isOnlyMember, cluster }, kubectl) =>
+export const recoverFromSnapshot: ActionBuilder = ({ isOnlyMember, cluster }, kubectl) =>
   isOnlyMember === true
     ? [
         {
@@ -48,7 +48,7 @@ export const backToSnapshot: Offer = ({ isOnlyMember, cluster }, kubectl) =>
       ]
     : [];
 
-export const avoidNode: Offer = ({ node, serving }, kubectl) =>
+export const cordonNode: ActionBuilder = ({ node, serving }, kubectl) =>
   node === undefined || serving !== true
     ? []
     : [
@@ -58,30 +58,30 @@ export const avoidNode: Offer = ({ node, serving }, kubectl) =>
         },
       ];
 
-export const beingRepaired: Offer = (subject, kubectl) =>
+export const waitForRepair: ActionBuilder = (subject, kubectl) =>
   watch(subject, kubectl).map(({ command }) => ({
     purpose:
       'do not delete anything: this should resolve automatically. The operator checks the other members and then replaces this one. If that has not started within five minutes, run explain again',
     command,
   }));
 
-export const runningVersion: Offer = ({ cluster }, kubectl) => [
+export const showRunningVersion: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'check which version the serving members run', command: kubectl(`etcd status ${cluster}`) },
 ];
 
-export const seeding: Offer = ({ cluster }, kubectl) => [
+export const describeSeedPod: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose: 'only if it fails again: check why the seed Pod, which restores the data, exits',
     command: kubectl(`describe pod -l ${LABELS.cluster}=${cluster},${LABELS.role}=${SEED_ROLE}`),
   },
 ];
 
-const sizeNow = ({ volumeSize }: Subject): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
+const currentSizeText = ({ volumeSize }: Subject): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
 
-export const growVolume: Offer = (subject, kubectl) =>
-  edit(`storage.size${sizeNow(subject)}`, 'raise')(subject, kubectl);
+export const expandVolume: ActionBuilder = (subject, kubectl) =>
+  editField(`storage.size${currentSizeText(subject)}`, 'raise')(subject, kubectl);
 
-export const stillWrites: Offer = ({ cluster }, kubectl) => [
+export const checkGrowth: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose: `writes still work. Check how full ${cluster} is and how fast it is growing; if it grows slowly, the remaining steps are not urgent`,
     command: kubectl('etcd ui'),
@@ -89,12 +89,12 @@ export const stillWrites: Offer = ({ cluster }, kubectl) => [
 ];
 
 /** The kubectl flags must come before `--`. */
-export const makeRoom: Offer = (subject, kubectl) => {
+export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
   const { cluster } = subject;
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
     {
-      purpose: `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above three times the quota`,
+      purpose: `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${currentSizeText(subject)} above three times the quota`,
       command: kubectl(`edit etcdcluster ${cluster}`),
     },
     { purpose: 'or free up space. First check which keys use it', command: kubectl(`etcd space ${cluster}`) },
@@ -115,11 +115,11 @@ export const makeRoom: Offer = (subject, kubectl) => {
  * If a majority agrees, the operator replaces the member that differs. Otherwise, hashes cannot show which data is
  * correct.
  */
-export const chooseData: Offer = (subject, kubectl) => {
+export const resolveCorruption: ActionBuilder = (subject, kubectl) => {
   const { cluster, details } = subject;
   return details?.noMajority === true
     ? [
-        ...snapshots(subject, kubectl),
+        ...listSnapshots(subject, kubectl),
         {
           purpose:
             'hashes cannot show which member has the correct data, so the safe option is to restore a snapshot. This command changes nothing and lists what each snapshot would lose',
@@ -129,7 +129,7 @@ export const chooseData: Offer = (subject, kubectl) => {
     : watch({ ...subject, member: undefined }, kubectl);
 };
 
-export const inspectUnknownMember: Offer = ({ cluster, details }, kubectl) => {
+export const inspectUnknownMember: ActionBuilder = ({ cluster, details }, kubectl) => {
   const id = removableMemberID(details);
   return [
     {
@@ -148,7 +148,7 @@ export const inspectUnknownMember: Offer = ({ cluster, details }, kubectl) => {
   ];
 };
 
-export const foreignObjects: Offer = ({ cluster }, kubectl) => [
+export const inspectForeignObjects: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose:
       'they may be left over from an earlier etcd cluster with this name. Use their age and labels to find the owner, and change nothing until you have asked. If you remove their label, an empty cluster is bootstrapped',
@@ -157,10 +157,10 @@ export const foreignObjects: Offer = ({ cluster }, kubectl) => [
 ];
 
 /** A new cluster has no EtcdSnapshot to inspect, because its spec references the store directly. */
-export const store: Offer = (subject, kubectl) =>
+export const checkStore: ActionBuilder = (subject, kubectl) =>
   subject.isBootstrapRestore === true
-    ? edit(
+    ? editField(
         'spec.bootstrap.restore.source',
         'if the address and name in the message are correct, fix the store and the restore continues automatically. Otherwise, correct',
       )(subject, kubectl)
-    : snapshots(subject, kubectl);
+    : listSnapshots(subject, kubectl);

@@ -1,9 +1,9 @@
 /** Formats the output of `explain`: the cause, then the suggested actions, then events and the last decision. */
 
-import { becauseText, headText, inFull, notShownText, remarksText } from '../cluster/status-text.ts';
-import { ago, labelled, type Page, paint, sections, type Tone, wrap } from '../util/terminal.ts';
+import { formatCause, headText, notShownText, reasonText, remarksText } from '../cluster/status-text.ts';
+import { ago, colourize, labelled, type Page, sections, type Tone, wrap } from '../util/terminal.ts';
 import type { Action } from './actions.ts';
-import type { ClusterExplanation, Happened, Trouble } from './explain.ts';
+import type { ClusterExplanation, EventSummary, MemberProblem } from './explain.ts';
 
 /** Commands are grouped by purpose, and never wrapped or coloured so that they can be copied. */
 export const commandsText = (page: Page, actions: readonly Action[]): string[] =>
@@ -16,7 +16,7 @@ const actionsText = (page: Page, { actions, keptBy }: ClusterExplanation): strin
   if (actions.length === 0) return [];
   const isEdited = actions.some(({ command }) => command.includes(' edit '));
   return [
-    paint(page, 'bold', 'What you can do'),
+    colourize(page, 'bold', 'What you can do'),
     ...commandsText(page, actions),
     ...(isEdited && keptBy !== undefined
       ? indented(page, `${keptBy} manages this EtcdCluster: change it in Git, because a direct edit would be reverted.`)
@@ -26,7 +26,7 @@ const actionsText = (page: Page, { actions, keptBy }: ClusterExplanation): strin
 
 export const indented = (page: Page, text: string): string[] => wrap(text, page.width - 4).map((line) => `    ${line}`);
 
-const unheardText = (page: Page, { unheard }: ClusterExplanation): string[] =>
+const unresponsiveText = (page: Page, { unheard }: ClusterExplanation): string[] =>
   unheard.length === 0
     ? []
     : indented(
@@ -34,29 +34,29 @@ const unheardText = (page: Page, { unheard }: ClusterExplanation): string[] =>
         `Wait first: ${unheard.join(' and ')} may have more data than the snapshot. etcd is running there but not responding.`,
       );
 
-const consentsText = (page: Page, explanation: ClusterExplanation): string[] =>
+const recoveryOptionsText = (page: Page, explanation: ClusterExplanation): string[] =>
   explanation.consents.length === 0
     ? []
     : [
-        paint(page, 'bad', 'Last resort, with data loss. Read docs/runbooks/quorum-loss.md first'),
-        ...unheardText(page, explanation),
+        colourize(page, 'bad', 'Last resort, with data loss. Read docs/runbooks/quorum-loss.md first'),
+        ...unresponsiveText(page, explanation),
         ...explanation.consents.flatMap(({ says, line }) => [...indented(page, says), `      ${line}`]),
       ];
 
-const eventText = (page: Page, now: number, { at, about, type, reason, message, count }: Happened): string[] => {
+const eventText = (page: Page, now: number, { at, about, type, reason, message, count }: EventSummary): string[] => {
   const tone: Tone | undefined = type === 'Warning' ? 'warn' : undefined;
   const times = count > 1 ? ` (${count} times)` : '';
   return labelled(page, ago(now, at) ?? '', [`${reason}${times}: ${message} [${about}]`], tone);
 };
 
 /** Whether to omit the node, because it is unknown or the message already names it. */
-const isNamed = ({ node, message }: Trouble): boolean => node === undefined || message.includes(node);
+const omitsNode = ({ node, message }: MemberProblem): boolean => node === undefined || message.includes(node);
 
-const troublesText = (page: Page, explanation: ClusterExplanation, now: number): string[] => {
-  const said = explanation.waitsFor?.message ?? '';
-  const untold = explanation.troubles.filter(({ message }) => !said.includes(message));
-  return untold.flatMap((trouble) =>
-    labelled(page, trouble.member, [inFull(now, trouble, isNamed(trouble) ? '' : `, on node ${trouble.node}`)]),
+const memberProblemsText = (page: Page, explanation: ClusterExplanation, now: number): string[] => {
+  const shownMessage = explanation.waitsFor?.message ?? '';
+  const notYetShown = explanation.troubles.filter(({ message }) => !shownMessage.includes(message));
+  return notYetShown.flatMap((problem) =>
+    labelled(page, problem.member, [formatCause(now, problem, omitsNode(problem) ? '' : `, on node ${problem.node}`)]),
   );
 };
 
@@ -64,32 +64,37 @@ const troublesText = (page: Page, explanation: ClusterExplanation, now: number):
 const decisionText = (page: Page, { at, decision, waitsFor }: ClusterExplanation): string[] => {
   if (decision === undefined) return [];
   const { rule = '?', seen: observed = '?', next = '?' } = decision;
-  const who = [rule, ago(Date.parse(at), decision.at)].filter((part) => part !== undefined).join(', ');
+  const origin = [rule, ago(Date.parse(at), decision.at)].filter((part) => part !== undefined).join(', ');
   // "Settled" means that there is no next step.
-  const isSaid = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
-  return labelled(page, 'Rule', [`${who}, observed: ${observed}`, ...(isSaid ? [] : [`decided: ${next}`])], 'dim');
+  const isRedundant = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
+  return labelled(
+    page,
+    'Rule',
+    [`${origin}, observed: ${observed}`, ...(isRedundant ? [] : [`decided: ${next}`])],
+    'dim',
+  );
 };
 
 const eventsText = (page: Page, { events }: ClusterExplanation, now: number): string[] =>
   events.length === 0
     ? []
-    : [paint(page, 'bold', 'Recent events'), ...events.flatMap((event) => eventText(page, now, event))];
+    : [colourize(page, 'bold', 'Recent events'), ...events.flatMap((event) => eventText(page, now, event))];
 
 export const explanationText = (page: Page, explanation: ClusterExplanation): string => {
   const { at, actions, meaning, notShown, pages, remarks, runtimeProblem = '', state } = explanation;
   const now = Date.parse(at);
-  const isFine = (state === 'Healthy' || state === 'Paused') && actions.length === 0;
+  const needsNoAction = (state === 'Healthy' || state === 'Paused') && actions.length === 0;
   return sections(
-    runtimeProblem === '' ? [] : wrap(runtimeProblem, page.width).map((line) => paint(page, 'bad', line)),
+    runtimeProblem === '' ? [] : wrap(runtimeProblem, page.width).map((line) => colourize(page, 'bad', line)),
     headText(page, explanation),
     [
-      ...becauseText(page, explanation),
+      ...reasonText(page, explanation),
       ...(meaning === undefined ? [] : labelled(page, 'Meaning', [meaning])),
-      ...troublesText(page, explanation, now),
+      ...memberProblemsText(page, explanation, now),
       ...remarksText(page, remarks),
     ],
-    isFine ? ['No action is needed.'] : actionsText(page, explanation),
-    consentsText(page, explanation),
+    needsNoAction ? ['No action is needed.'] : actionsText(page, explanation),
+    recoveryOptionsText(page, explanation),
     pages.length === 0 ? [] : labelled(page, 'Docs', pages),
     eventsText(page, explanation, now),
     decisionText(page, explanation),

@@ -3,65 +3,65 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
-import { openStage, type Stage } from '../../test/controllers/stage.ts';
+import { createHarness, type Harness } from '../../test/controllers/harness.ts';
 import { bootstrappedWithTls } from '../../test/controllers/tls-secrets.ts';
 import { readCluster } from '../cli/read.ts';
 import { known, type ObservedCauses } from '../cluster/observed.ts';
 import type { Kubectl } from './actions.ts';
-import { type ClusterExplanation, explanationOf } from './explain.ts';
+import { buildExplanation, type ClusterExplanation } from './explain.ts';
 import { explanationText } from './explain-text.ts';
 
 const kubectl: Kubectl = (rest, namespace = 'team-a') =>
   `kubectl ${rest}${namespace === null ? '' : ` -n ${namespace}`}`;
 const page = { width: 100, colours: false };
 
-const explained = async (stage: Stage, causes: Partial<ObservedCauses> = {}): Promise<ClusterExplanation> => {
-  const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
-  const observed = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
-  return explanationOf(observed, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
+const explain = async (harness: Harness, causes: Partial<ObservedCauses> = {}): Promise<ClusterExplanation> => {
+  const reader = { kube: harness.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
+  const observed = await readCluster(reader, 'team-a', 'demo', harness.clock.now);
+  return buildExplanation(observed, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
 };
 
-const bootstrapped = async (): Promise<Stage> => {
-  const stage = openStage();
-  stage.apply({});
-  await stage.settled();
-  return stage;
+const bootstrapped = async (): Promise<Harness> => {
+  const harness = createHarness();
+  harness.apply({});
+  await harness.settled();
+  return harness;
 };
 
 const commands = ({ actions }: ClusterExplanation): string[] => actions.map(({ command }) => command);
 
 describe('explain', () => {
   it('reports that no action is needed for a healthy cluster', async () => {
-    const stage = await bootstrapped();
-    const found = await explained(stage);
+    const harness = await bootstrapped();
+    const found = await explain(harness);
     assert.equal(found.state, 'Healthy');
     assert.match(explanationText(page, found), /No action is needed\./);
     assert.doesNotMatch(explanationText(page, found), /decided:/);
-    stage.close();
+    harness.close();
   });
 
   it('shows the TLS error and points to the certificates, not the network, if a handshake fails', async () => {
-    const stage = openStage();
-    await bootstrappedWithTls(stage);
-    for (const { metadata } of stage.pods) {
-      const url = stage.kubelet.clientURL(metadata.name);
-      stage.etcd.refuseHandshakes(url, 'unable to get issuer certificate');
-      stage.etcd.clients.forget(url);
+    const harness = createHarness();
+    await bootstrappedWithTls(harness);
+    for (const { metadata } of harness.pods) {
+      const url = harness.kubelet.clientURL(metadata.name);
+      harness.etcd.refuseHandshakes(url, 'unable to get issuer certificate');
+      harness.etcd.clients.forget(url);
     }
-    await stage.pass(70_000);
-    const found = await explained(stage);
+    await harness.advance(70_000);
+    const found = await explain(harness);
     assert.equal(found.waitsFor?.reason, 'TLSHandshakeFailed');
     assert.match(found.waitsFor.message, /unable to get issuer certificate/);
     assert.match(found.pages.join(), /rotation/);
     assert.doesNotMatch(explanationText(page, found), /network/i);
-    stage.close();
+    harness.close();
   });
 
   it('names the member on a lost node and shows how to replace it immediately', async () => {
-    const stage = await bootstrapped();
-    stage.kubelet.loseNode('node-1');
-    await stage.pass(90_000);
-    const found = await explained(stage);
+    const harness = await bootstrapped();
+    harness.kubelet.loseNode('node-1');
+    await harness.advance(90_000);
+    const found = await explain(harness);
     assert.equal(found.state, 'Degraded');
     assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, observed/m);
     assert.deepEqual(
@@ -69,21 +69,21 @@ describe('explain', () => {
       [['demo-1', 'NodeLost', 'node-1']],
     );
     assert.deepEqual(commands(found), ['kubectl describe node node-1', 'kubectl delete node node-1']);
-    stage.close();
+    harness.close();
   });
 
   it('shows recovery options only when the operator offers them, in a separate section and never as a command', async () => {
-    const stage = await bootstrapped();
-    stage.kubelet.loseNode('node-1');
-    stage.kubelet.loseNode('node-2');
-    await stage.pass(30_000);
-    const early = await explained(stage);
+    const harness = await bootstrapped();
+    harness.kubelet.loseNode('node-1');
+    harness.kubelet.loseNode('node-2');
+    await harness.advance(30_000);
+    const early = await explain(harness);
     assert.deepEqual(early.consents, []);
     assert.match(early.actions[0]?.purpose ?? '', /wait a minute first/);
-    await stage.pass(60_000);
-    const found = await explained(stage);
+    await harness.advance(60_000);
+    const found = await explain(harness);
     assert.equal(found.state, 'NotServing');
-    const { clusterID } = stage.quorum?.status ?? {};
+    const { clusterID } = harness.quorum?.status ?? {};
     const [consent] = found.consents;
     assert.equal(consent?.line, `recovery: {survivor: demo-0, clusterID: "${clusterID}", acceptDataLoss: true}`);
     assert.match(consent.says, /data is permanently lost, accept losing/);
@@ -94,66 +94,66 @@ describe('explain', () => {
     assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
     assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);
-    stage.close();
+    harness.close();
   });
 
   it('explains the quorum loss rather than a single member after two volumes are lost', async () => {
-    const stage = await bootstrapped();
+    const harness = await bootstrapped();
     for (const ordinal of [0, 1]) {
-      const { name } = stage.podOf(ordinal).metadata;
-      stage.remove(resources.persistentvolumeclaims, name);
-      stage.remove(resources.pods, name);
+      const { name } = harness.podOf(ordinal).metadata;
+      harness.remove(resources.persistentvolumeclaims, name);
+      harness.remove(resources.pods, name);
     }
-    await stage.pass(90_000);
-    const found = await explained(stage);
-    assert.equal(stage.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason, 'VolumeLost');
+    await harness.advance(90_000);
+    const found = await explain(harness);
+    assert.equal(harness.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason, 'VolumeLost');
     assert.deepEqual([found.state, found.waitsFor?.reason], ['NotServing', 'QuorumLost']);
     assert.equal(found.consents.length, 1);
     assert.doesNotMatch(explanationText(page, found), /resolve automatically/);
-    stage.close();
+    harness.close();
   });
 
   it('shows what to correct in a rejected spec, and which GitOps tool manages it', async () => {
-    const stage = await bootstrapped();
-    stage.edit({ version: '3.4.1' });
-    await stage.pass(20_000);
-    const { etcdCluster } = stage;
+    const harness = await bootstrapped();
+    harness.edit({ version: '3.4.1' });
+    await harness.advance(20_000);
+    const { etcdCluster } = harness;
     assert.ok(etcdCluster !== undefined);
     const tracked = {
       'argocd.argoproj.io/tracking-id': 'etcd-prod:etcd-operator.cozystack.io/EtcdCluster:team-a/demo',
     };
-    const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
-    const observed = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
-    const kept = known({ ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations: tracked } });
+    const reader = { kube: harness.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
+    const observed = await readCluster(reader, 'team-a', 'demo', harness.clock.now);
+    const managed = known({ ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations: tracked } });
     const causes = { events: known([]), runtimeSeenAt: known(undefined) };
-    const found = explanationOf({ ...observed, etcdCluster: kept }, causes, kubectl);
+    const found = buildExplanation({ ...observed, etcdCluster: managed }, causes, kubectl);
     assert.equal(found.state, 'NeedsAction');
     assert.equal(found.serving, true);
     assert.equal(found.waitsFor?.reason, 'UpgradeRefused');
     assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
     assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this EtcdCluster: change it in Git/);
-    stage.close();
+    harness.close();
   });
 
   it('reports first that the operator is not running', async () => {
-    const stage = await bootstrapped();
-    const seenAt = (ms: number) => ({ runtimeSeenAt: known(new Date(stage.clock.now() - ms).toISOString()) });
-    assert.equal((await explained(stage, seenAt(10_000))).runtimeProblem, undefined);
-    const found = await explained(stage, seenAt(900_000));
+    const harness = await bootstrapped();
+    const seenAt = (ms: number) => ({ runtimeSeenAt: known(new Date(harness.clock.now() - ms).toISOString()) });
+    assert.equal((await explain(harness, seenAt(10_000))).runtimeProblem, undefined);
+    const found = await explain(harness, seenAt(900_000));
     assert.match(explanationText(page, found), /^The operator is not running: its Lease was last renewed 15 min ago/);
     assert.match(commands(found).join(), /get deployment\/etcd-operator-runtime -n etcd-operator-system/);
-    stage.close();
+    harness.close();
   });
 
   it('shows the latest events without duplicates', async () => {
-    const stage = await bootstrapped();
+    const harness = await bootstrapped();
     const event = (minutes: number, kind: string, name: string, message: string, reason = 'NodeLost'): Event => ({
       metadata: {},
       involvedObject: { kind, name },
       type: reason === 'NodeLost' ? 'Warning' : 'Normal',
       reason,
       message,
-      lastTimestamp: new Date(stage.clock.now() - minutes * 60_000).toISOString(),
+      lastTimestamp: new Date(harness.clock.now() - minutes * 60_000).toISOString(),
     });
     const events = [
       event(9, 'EtcdCluster', 'demo', 'long ago'),
@@ -164,12 +164,12 @@ describe('explain', () => {
       { ...event(5, 'Pod', 'demo-1-a', 'Readiness probe failed: EOF', 'Unhealthy'), type: 'Warning' },
       { ...event(6, 'Pod', 'demo-1-a', 'Liveness probe failed: timeout', 'Unhealthy'), type: 'Warning' },
     ];
-    const found = await explained(stage, { events: known(events) });
+    const found = await explain(harness, { events: known(events) });
     assert.deepEqual(
       found.events.map(({ message }) => message),
       ['demo-1: node n2 is gone', 'Readiness probe failed: EOF', 'long ago'],
     );
     assert.match(explanationText(page, found), /^2 min ago +NodeLost: demo-1: node n2 is gone \[EtcdCluster\/demo\]$/m);
-    stage.close();
+    harness.close();
   });
 });

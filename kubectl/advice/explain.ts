@@ -4,19 +4,19 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import { type Consent, recoveryOptions } from '../cluster/details.ts';
+import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
 import type { Cause, State } from '../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCauses, type ObservedCluster } from '../cluster/observed.ts';
 import { restoreRemarks } from '../cluster/restore-remarks.ts';
-import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../cluster/status.ts';
-import { unheardMembers } from '../cluster/unreachable.ts';
+import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../cluster/status.ts';
+import { membersToWaitFor } from '../cluster/unreachable.ts';
 import { duration } from '../util/terminal.ts';
-import { type Action, type Kubectl, WATCH } from './actions.ts';
-import { meaningOf, type Remedy, remedyFor } from './advice.ts';
+import { type Action, type Kubectl, WATCH_PURPOSE } from './actions.ts';
+import { describeReason, type Remedy, remedyFor } from './advice.ts';
 
-export type Trouble = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
+export type MemberProblem = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
 
-export type Happened = {
+export type EventSummary = {
   readonly at: string;
   readonly about: string;
   readonly type: string;
@@ -39,11 +39,11 @@ export type ClusterExplanation = {
   readonly runtimeProblem?: string;
   /** What the reason means. */
   readonly meaning?: string;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly MemberProblem[];
   readonly remarks: readonly Cause[];
   readonly actions: readonly Action[];
   /** Recovery options, all of which may lose data. The operator offers them while quorum is lost. */
-  readonly consents: readonly Consent[];
+  readonly consents: readonly RecoveryChoice[];
   /** Members that are running but unresponsive while the operator offers only a snapshot. They may have more data. */
   readonly unheard: readonly string[];
   /** The GitOps tool that manages the EtcdCluster and would revert a direct edit. */
@@ -52,36 +52,36 @@ export type ClusterExplanation = {
   /** The last decision that the controller recorded. */
   readonly decision?: { readonly at?: string; readonly rule?: string; readonly seen?: string; readonly next?: string };
   /** Newest first. */
-  readonly events: readonly Happened[];
+  readonly events: readonly EventSummary[];
   readonly notShown: readonly NotShown[];
 };
 
 /** The controller renews its Lease every few seconds, but the threshold must also allow for clock skew. */
-const LEASE_IS_OLD_MS = 120_000;
+const STALE_LEASE_MS = 120_000;
 
 /** Reports a controller that has stopped renewing its Lease. */
 export const runtimeProblem = (now: number, seenAt: string | undefined): string | undefined => {
-  const silentFor = now - Date.parse(seenAt ?? '');
-  return silentFor > LEASE_IS_OLD_MS
-    ? `The operator is not running: its Lease was last renewed ${duration(silentFor)} ago. Until it is back, nothing is repaired and this status may be stale`
+  const leaseAgeMs = now - Date.parse(seenAt ?? '');
+  return leaseAgeMs > STALE_LEASE_MS
+    ? `The operator is not running: its Lease was last renewed ${duration(leaseAgeMs)} ago. Until it is back, nothing is repaired and this status may be stale`
     : undefined;
 };
 
 /** Detects a GitOps tool that would revert a direct edit, by its tracking labels and annotations. */
-export const keeperOf = ({ labels = {}, annotations = {} }: ObjectMeta): string | undefined => {
+export const detectGitOpsTool = ({ labels = {}, annotations = {} }: ObjectMeta): string | undefined => {
   const argo = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
   if (argo !== undefined) return `Argo CD (${argo})`;
   const flux = labels['kustomize.toolkit.fluxcd.io/name'] ?? labels['helm.toolkit.fluxcd.io/name'];
   return flux === undefined ? undefined : `Flux (${flux})`;
 };
 
-const timeOf = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: Event): string =>
+const eventTimestamp = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: Event): string =>
   lastTimestamp ?? eventTime ?? firstTimestamp ?? metadata?.creationTimestamp ?? '';
 
 const MAX_EVENTS = 8;
 
 /** Keeps the operator's events and all warnings. The rest is routine activity of Kubernetes and Crossplane. */
-const isTelling = ({ type, reason = '', involvedObject }: Event): boolean =>
+const isRelevant = ({ type, reason = '', involvedObject }: Event): boolean =>
   // Kubernetes uses some of our reasons for Pods, such as Scheduled.
   type === 'Warning' || (Object.hasOwn(REASONS, reason) && involvedObject.kind !== 'Pod');
 
@@ -91,23 +91,29 @@ const isTelling = ({ type, reason = '', involvedObject }: Event): boolean =>
 const PROBE_FAILED = 'Unhealthy';
 
 /** Masks numbers, such as the port of a connection, which differ between attempts. */
-const gist = (text: string): string => text.replaceAll(/\d+/g, '#');
+const maskNumbers = (text: string): string => text.replaceAll(/\d+/g, '#');
 
 /**
  * Selects the latest events without duplicates. The controller records a member's problem on the EtcdCluster too, and
  * the kubelet repeats its events.
  */
-const happened = (events: readonly Event[], said: string): Happened[] => {
-  const sorted = events.filter(isTelling).sort((a, b) => Date.parse(timeOf(b)) - Date.parse(timeOf(a)));
-  const shown: Happened[] = [];
+const selectEvents = (events: readonly Event[], conditionMessage: string): EventSummary[] => {
+  const sorted = events
+    .filter(isRelevant)
+    .sort((a, b) => Date.parse(eventTimestamp(b)) - Date.parse(eventTimestamp(a)));
+  const shown: EventSummary[] = [];
   for (const event of sorted) {
     const { involvedObject, type = '', reason = '', message = '', count = 1 } = event;
     if (shown.length === MAX_EVENTS) break;
     const about = `${involvedObject.kind ?? '?'}/${involvedObject.name ?? '?'}`;
-    const isSame = (one: Happened): boolean =>
-      reason === PROBE_FAILED ? one.about === about : gist(one.message).endsWith(gist(message));
-    if (shown.some((one) => one.reason === reason && isSame(one)) || gist(said).endsWith(gist(message))) continue;
-    shown.push({ at: timeOf(event), about, type, reason, message, count });
+    const isSame = (one: EventSummary): boolean =>
+      reason === PROBE_FAILED ? one.about === about : maskNumbers(one.message).endsWith(maskNumbers(message));
+    if (
+      shown.some((one) => one.reason === reason && isSame(one)) ||
+      maskNumbers(conditionMessage).endsWith(maskNumbers(message))
+    )
+      continue;
+    shown.push({ at: eventTimestamp(event), about, type, reason, message, count });
   }
   return shown;
 };
@@ -119,7 +125,7 @@ const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
 /** A longer list would bury the first actions, which matter most. */
 const MAX_ACTIONS = 5;
 
-const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[] => {
+const collectMemberProblems = ({ members = [], state, waitsFor }: ClusterStatus): MemberProblem[] => {
   const noneIsReplaced =
     state === 'Deleting' || waitsFor?.reason === 'QuorumLost' || waitsFor?.reason === 'RepairExhausted';
   return members.flatMap(({ name: member, node, pod, problem }) => {
@@ -141,13 +147,13 @@ const LOST_DATA = new Set<string>([
 ] satisfies Reason[]);
 
 /** The member that the cluster's condition refers to. */
-const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>
+const findAffectedMember = (cause: Cause, troubles: readonly MemberProblem[]): MemberProblem | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
-const remediesOf = (
+const collectRemedies = (
   observed: ObservedCluster,
   status: ClusterStatus,
-  troubles: readonly Trouble[],
+  troubles: readonly MemberProblem[],
   kubectl: Kubectl,
 ): Remedy[] => {
   const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
@@ -164,37 +170,38 @@ const remediesOf = (
     volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
   };
-  const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
+  const memberRemedy = (memberProblem: MemberProblem): Remedy =>
+    remedyFor(memberProblem.reason, { ...about, ...memberProblem }, kubectl);
   // If the condition only summarizes the members' problems, suggest commands for those members.
   const isSummary =
     waitsFor?.details?.summarizesMembers === true && troubles.some(({ reason }) => reason === waitsFor.reason);
-  if (waitsFor === undefined || isSummary) return troubles.map(ofMember);
-  const culprit = culpritOf(waitsFor, troubles);
-  const subject = { ...about, ...culprit, details: { ...culprit?.details, ...waitsFor.details } };
-  const ofCluster = remedyFor(waitsFor.reason, subject, kubectl);
+  if (waitsFor === undefined || isSummary) return troubles.map(memberRemedy);
+  const affected = findAffectedMember(waitsFor, troubles);
+  const subject = { ...about, ...affected, details: { ...affected?.details, ...waitsFor.details } };
+  const clusterRemedy = remedyFor(waitsFor.reason, subject, kubectl);
   const others = troubles.filter(({ reason }) => reason !== waitsFor.reason);
   // The condition may still report a rollout that a member's problem is blocking, in which case waiting does not help.
   const isStopped = waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported');
-  const actions = ofCluster.actions.filter(({ purpose }) => !isStopped || purpose !== WATCH);
-  return [{ ...ofCluster, actions }, ...others.map(ofMember)];
+  const actions = clusterRemedy.actions.filter(({ purpose }) => !isStopped || purpose !== WATCH_PURPOSE);
+  return [{ ...clusterRemedy, actions }, ...others.map(memberRemedy)];
 };
 
-export const explanationOf = (
+export const buildExplanation = (
   observed: ObservedCluster,
   causes: ObservedCauses,
   kubectl: Kubectl,
 ): ClusterExplanation => {
-  const status = statusOf(observed);
+  const status = buildStatus(observed);
   const { name, namespace, at, state, sentence, waitsFor } = status;
-  const troubles = troublesOf(status);
+  const troubles = collectMemberProblems(status);
   const etcdCluster = ifKnown(observed.etcdCluster);
   const decision = ifKnown(observed.quorum)?.status?.decision;
-  const silent = runtimeProblem(observed.now, ifKnown(causes.runtimeSeenAt));
+  const operatorProblem = runtimeProblem(observed.now, ifKnown(causes.runtimeSeenAt));
   const about = { cluster: name, serving: status.serving };
   const remedies: Remedy[] = [
-    ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
+    ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
     ...restoreRemarks(observed).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
-    ...remediesOf(observed, status, troubles, kubectl),
+    ...collectRemedies(observed, status, troubles, kubectl),
   ];
   const consents = recoveryOptions(waitsFor?.details);
   return {
@@ -208,8 +215,11 @@ export const explanationOf = (
       serving: status.serving,
       sentence,
       waitsFor,
-      runtimeProblem: silent,
-      meaning: waitsFor === undefined ? undefined : meaningOf(waitsFor.reason, culpritOf(waitsFor, troubles)?.member),
+      runtimeProblem: operatorProblem,
+      meaning:
+        waitsFor === undefined
+          ? undefined
+          : describeReason(waitsFor.reason, findAffectedMember(waitsFor, troubles)?.member),
     }),
     troubles,
     remarks: status.remarks,
@@ -218,14 +228,14 @@ export const explanationOf = (
       ({ command }) => command,
     ).slice(0, MAX_ACTIONS),
     consents,
-    unheard: unheardMembers(observed, troubles, consents),
-    ...present({ keptBy: etcdCluster === undefined ? undefined : keeperOf(etcdCluster.metadata) }),
+    unheard: membersToWaitFor(observed, troubles, consents),
+    ...present({ keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata) }),
     pages: unique(
       remedies.flatMap(({ page }) => (page === undefined ? [] : [page])),
       (page) => page,
     ),
     ...present({ decision }),
-    events: happened(ifKnown(causes.events) ?? [], waitsFor?.message ?? ''),
+    events: selectEvents(ifKnown(causes.events) ?? [], waitsFor?.message ?? ''),
     notShown: [
       ...status.notShown,
       ...missingIn([causes.events]),

@@ -2,8 +2,8 @@
 
 import { type Page, wrap } from '../util/terminal.ts';
 import { commandsText } from './explain-text.ts';
-import type { Staged } from './progress.ts';
+import type { TaskProgress } from './progress.ts';
 
 /** Commands are never wrapped, so that they can be copied. */
-export const stagedText = (page: Page, { says, actions = [] }: Staged): string =>
+export const taskProgressText = (page: Page, { says, actions = [] }: TaskProgress): string =>
   [...wrap(says, page.width), ...commandsText(page, actions)].join('\n');

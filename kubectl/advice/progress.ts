@@ -7,16 +7,22 @@ import type { Action } from './actions.ts';
  * `Refused`: the request is unsafe or impossible, so nothing was started. `Ready`: it can be started. `Running`: the
  * operator is working on it. `Done` and `Failed` are final.
  */
-export type Stage = 'Refused' | 'Ready' | 'Running' | 'Done' | 'Failed';
+export type TaskStage = 'Refused' | 'Ready' | 'Running' | 'Done' | 'Failed';
 
-export const STAGE_CODES: Readonly<Record<Stage, ExitCode>> = { Done: 0, Running: 1, Failed: 2, Refused: 2, Ready: 4 };
+export const STAGE_EXIT_CODES: Readonly<Record<TaskStage, ExitCode>> = {
+  Done: 0,
+  Running: 1,
+  Failed: 2,
+  Refused: 2,
+  Ready: 4,
+};
 
 /** The message for a request that the operator has not picked up yet. */
-export const WAITS = 'Waiting for the operator, which usually starts within seconds';
+export const WAITING_MESSAGE = 'Waiting for the operator, which usually starts within seconds';
 
 /** The fields common to the results of all such requests. */
-export type Staged = {
-  readonly stage: Stage;
+export type TaskProgress = {
+  readonly stage: TaskStage;
   /** What would happen, what is happening, or the outcome. */
   readonly says: string;
   /** Suggested next commands. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { meaningOf, remedyFor } from './advice.ts';
+import { describeReason, remedyFor } from './advice.ts';
 import { REMEDIES } from './remedies.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
@@ -32,9 +32,9 @@ describe('the advice for a reason', () => {
   });
 
   it('links to pages and headings that exist', async () => {
-    const places = Object.values(REMEDIES).flatMap(({ page }) => (page === undefined ? [] : [page]));
-    for (const place of new Set(places)) {
-      const [file = '', heading] = place.split('#');
+    const links = Object.values(REMEDIES).flatMap(({ page }) => (page === undefined ? [] : [page]));
+    for (const link of new Set(links)) {
+      const [file = '', heading] = link.split('#');
       const text = await readFile(join(import.meta.dirname, '../..', file), 'utf8');
       const anchors = [...text.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
         title
@@ -42,7 +42,7 @@ describe('the advice for a reason', () => {
           .replaceAll(/[^\w -]/g, '')
           .replaceAll(' ', '-'),
       );
-      assert.ok(heading === undefined || anchors.includes(heading), place);
+      assert.ok(heading === undefined || anchors.includes(heading), link);
     }
   });
 
@@ -74,7 +74,7 @@ describe('the advice for a reason', () => {
   });
 
   it("covers Crossplane's reasons", () => {
-    assert.match(meaningOf('ReconcilePaused', undefined) ?? '', /reconciliation is paused for this EtcdCluster/);
+    assert.match(describeReason('ReconcilePaused', undefined) ?? '', /reconciliation is paused for this EtcdCluster/);
     const { actions } = remedyFor('ReconcilePaused', subject, kubectl);
     assert.deepEqual(
       actions.map(({ command }) => command),
@@ -83,7 +83,7 @@ describe('the advice for a reason', () => {
   });
 
   it("substitutes the member's name in the description", () => {
-    assert.match(meaningOf('RepairExhausted', 'demo-1') ?? '', /annotate etcdmember demo-1 /);
-    assert.equal(meaningOf('BackOff', undefined), undefined);
+    assert.match(describeReason('RepairExhausted', 'demo-1') ?? '', /annotate etcdmember demo-1 /);
+    assert.equal(describeReason('BackOff', undefined), undefined);
   });
 });

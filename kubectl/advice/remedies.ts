@@ -5,49 +5,49 @@
 
 import type { InformationalReason, Reason } from '../../api/reasons.ts';
 import {
-  all,
-  changedPod,
-  defrags,
-  describe,
-  edit,
-  image,
-  issuance,
-  logs,
-  mayReturn,
-  nodeAway,
-  nodes,
-  nodesBack,
-  type Offer,
-  policies,
-  recovery,
-  restores,
-  retry,
-  runtime,
-  secrets,
-  silent,
-  snapshots,
-  storage,
+  type ActionBuilder,
+  bringNodesBack,
+  checkCertManager,
+  checkOperator,
+  combine,
+  describeDefrags,
+  describePod,
+  describeRestores,
+  diagnoseUnresponsive,
+  editField,
+  findPodPatch,
+  fixImage,
+  handleLostNode,
+  listNodes,
+  listSnapshots,
+  listStorageClasses,
+  retryMember,
+  showEtcdLogs,
+  showPolicies,
+  showSecretRefs,
+  startRecovery,
+  waitForQuorum,
   watch,
 } from './actions.ts';
 import {
-  avoidNode,
-  backToSnapshot,
-  beingRepaired,
-  chooseData,
-  foreignObjects,
-  growVolume,
+  checkGrowth,
+  checkStore,
+  cordonNode,
+  describeSeedPod,
+  describeVolume,
+  expandVolume,
+  freeUpSpace,
+  inspectForeignObjects,
   inspectUnknownMember,
-  makeRoom,
-  pastRepairs,
-  replaceRefused,
-  runningVersion,
-  seeding,
-  stillWrites,
-  store,
-  volume,
+  recoverFromSnapshot,
+  replaceRejectedMember,
+  resolveCorruption,
+  showPastRepairs,
+  showRunningVersion,
+  waitForRepair,
 } from './data-actions.ts';
 
-const CHANGES = 'docs/guides/scaling-and-updates.md';
+const SCALING = 'docs/guides/scaling-and-updates.md';
 const DELETION = 'docs/guides/deletion.md';
 const DATA = 'docs/runbooks/data-corruption.md';
 const PODS = 'docs/runbooks/pod-not-running.md';
@@ -56,7 +56,7 @@ const SPACE = 'docs/runbooks/database-full.md';
 const TLS = 'docs/guides/tls.md';
 const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
 const RESTORES = 'docs/guides/restore.md';
-const SECRETS = 'docs/guides/rotation.md';
+const ROTATION = 'docs/guides/rotation.md';
 const SNAPSHOTS = 'docs/guides/backup.md';
 const RECOVERY_STUCK = 'docs/runbooks/recovery-stuck.md';
 const UNEXPECTED_MEMBERS = 'docs/runbooks/unexpected-members.md';
@@ -64,7 +64,7 @@ const UPGRADES = 'docs/guides/upgrading-etcd.md';
 
 const FIELD = 'the field named in the message';
 
-export type RemedyDefinition = { readonly offer: Offer; readonly page?: string };
+export type RemedyDefinition = { readonly suggest: ActionBuilder; readonly page?: string };
 
 type Group = RemedyDefinition & { readonly reasons: readonly Reason[] };
 
@@ -95,19 +95,19 @@ const GROUPS = [
       'ReplacementHeld',
       'QuorumAvailable',
     ],
-    offer: watch,
+    suggest: watch,
   },
-  { reasons: ['Downgrading'], offer: watch, page: `${UPGRADES}#how-a-downgrade-works` },
-  { reasons: ['CaChanging'], offer: watch, page: `${SECRETS}#rotating-a-ca` },
+  { reasons: ['Downgrading'], suggest: watch, page: `${UPGRADES}#how-a-downgrade-works` },
+  { reasons: ['CaChanging'], suggest: watch, page: `${ROTATION}#rotating-a-ca` },
   {
     reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'MemoryLost'],
-    offer: beingRepaired,
+    suggest: waitForRepair,
     page: DATA,
   },
-  { reasons: ['CorruptAlarm'], offer: chooseData, page: DATA },
+  { reasons: ['CorruptAlarm'], suggest: resolveCorruption, page: DATA },
   {
     reasons: ['DefragWaiting', 'Defragmenting', 'DefragFailed'],
-    offer: all(watch, defrags),
+    suggest: combine(watch, describeDefrags),
     page: `${SPACE}#defragment`,
   },
 
@@ -122,43 +122,54 @@ const GROUPS = [
       'AgentImageUnknown',
       'FunctionDefect',
     ],
-    offer: runtime,
+    suggest: checkOperator,
   },
   {
     reasons: ['NotReported', 'WriteRefused', 'InvariantBroken'],
-    offer: runtime,
+    suggest: checkOperator,
     page: 'docs/runbooks/operator-down.md',
   },
-  { reasons: ['DeadlineExceeded'], offer: all(describe, runtime), page: 'docs/runbooks/change-stuck.md' },
-  { reasons: ['ClusterUnreachable'], offer: all(describe, runtime) },
-  { reasons: ['PodsNotReady'], offer: all(nodes('find the nodes that are not ready and bring them back'), describe) },
+  {
+    reasons: ['DeadlineExceeded'],
+    suggest: combine(describePod, checkOperator),
+    page: 'docs/runbooks/change-stuck.md',
+  },
+  { reasons: ['ClusterUnreachable'], suggest: combine(describePod, checkOperator) },
+  {
+    reasons: ['PodsNotReady'],
+    suggest: combine(listNodes('find the nodes that are not ready and bring them back'), describePod),
+  },
 
   // The spec requests something that cannot be done.
-  { reasons: ['RolloutHeld', 'ClusterPaused'], offer: edit('replicas') },
-  { reasons: ['UpgradeRefused'], offer: edit('version'), page: `${UPGRADES}#allowed-version-changes` },
+  { reasons: ['RolloutHeld', 'ClusterPaused'], suggest: editField('replicas') },
+  { reasons: ['UpgradeRefused'], suggest: editField('version'), page: `${UPGRADES}#allowed-version-changes` },
   {
     reasons: ['VersionUnsupported'],
-    offer: all(runningVersion, edit('that version', 'set')),
+    suggest: combine(showRunningVersion, editField('that version', 'set')),
     page: `${PODS}#the-etcd-version-is-older-than-the-data`,
   },
-  { reasons: ['SnapshotTooNew'], offer: edit('version') },
-  { reasons: ['StorageKept'], offer: edit('spec.storage'), page: CHANGES },
-  { reasons: ['OptionsRefused'], offer: edit('spec.options'), page: `${PODS}#etcd-rejects-its-configuration` },
-  { reasons: ['Unrenderable', 'TooLarge'], offer: edit(FIELD) },
-  { reasons: ['ReturnRefused'], offer: edit(FIELD), page: DELETION },
+  { reasons: ['SnapshotTooNew'], suggest: editField('version') },
+  { reasons: ['StorageKept'], suggest: editField('spec.storage'), page: SCALING },
+  { reasons: ['OptionsRefused'], suggest: editField('spec.options'), page: `${PODS}#etcd-rejects-its-configuration` },
+  { reasons: ['Unrenderable', 'TooLarge'], suggest: editField(FIELD) },
+  { reasons: ['ReturnRefused'], suggest: editField(FIELD), page: DELETION },
   {
     reasons: ['VolumesRetained'],
-    offer: (_, kubectl) => [
+    suggest: (_, kubectl) => [
       { purpose: 'to get the data back, apply the same EtcdCluster again', command: kubectl('apply -f CLAIM.yaml') },
     ],
     page: DELETION,
   },
-  { reasons: ['TlsRemovalRefused', 'NamesRefused', 'IssuerShared', 'PeersUnprotected'], offer: edit(FIELD), page: TLS },
-  { reasons: ['PolicyRefused'], offer: all(edit(FIELD), policies), page: POLICY },
-  { reasons: ['PolicyViolated', 'PolicyBroken', 'PolicyMissing'], offer: policies, page: POLICY },
+  {
+    reasons: ['TlsRemovalRefused', 'NamesRefused', 'IssuerShared', 'PeersUnprotected'],
+    suggest: editField(FIELD),
+    page: TLS,
+  },
+  { reasons: ['PolicyRefused'], suggest: combine(editField(FIELD), showPolicies), page: POLICY },
+  { reasons: ['PolicyViolated', 'PolicyBroken', 'PolicyMissing'], suggest: showPolicies, page: POLICY },
   {
     reasons: ['Orphaned'],
-    offer: (_, kubectl) => [
+    suggest: (_, kubectl) => [
       {
         purpose: 'to have the operator manage the cluster again, apply its EtcdCluster',
         command: kubectl('apply -f CLAIM.yaml'),
@@ -169,45 +180,49 @@ const GROUPS = [
   // Kubernetes
   {
     reasons: ['Unschedulable'],
-    offer: all(
-      describe,
-      edit('resources, affinity, tolerations or nodeSelector', 'free up capacity on a node, or change'),
+    suggest: combine(
+      describePod,
+      editField('resources, affinity, tolerations or nodeSelector', 'free up capacity on a node, or change'),
     ),
     page: `${PODS}#the-pod-cannot-be-scheduled`,
   },
-  { reasons: ['VolumeNotProvisioned'], offer: all(describe, storage) },
-  { reasons: ['VolumeNotGrown'], offer: all(describe, storage), page: `${CHANGES}#expanding-volumes` },
-  { reasons: ['ImagePullFailed'], offer: all(image, describe), page: `${PODS}#the-image-cannot-be-pulled` },
+  { reasons: ['VolumeNotProvisioned'], suggest: combine(describePod, listStorageClasses) },
+  {
+    reasons: ['VolumeNotGrown'],
+    suggest: combine(describePod, listStorageClasses),
+    page: `${SCALING}#expanding-volumes`,
+  },
+  { reasons: ['ImagePullFailed'], suggest: combine(fixImage, describePod), page: `${PODS}#the-image-cannot-be-pulled` },
   {
     reasons: ['PodRefused'],
-    offer: (_, kubectl) => [
+    suggest: (_, kubectl) => [
       { purpose: 'check whether a ResourceQuota is exhausted', command: kubectl('describe resourcequotas') },
       { purpose: "check the namespace's per-Pod limits", command: kubectl('describe limitranges') },
     ],
-    page: `${CHANGES}#checks-before-a-member-stops`,
+    page: `${SCALING}#checks-before-a-member-stops`,
   },
-  { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/runbooks/node-failure.md' },
+  { reasons: ['NodeLost'], suggest: handleLostNode, page: 'docs/runbooks/node-failure.md' },
   {
     reasons: ['ContainerNotCreated'],
-    offer: all(describe, changedPod),
+    suggest: combine(describePod, findPodPatch),
     page: `${PODS}#the-container-cannot-be-created`,
   },
   {
     reasons: ['OtherContainerFails'],
-    offer: all(describe, changedPod),
+    suggest: combine(describePod, findPodPatch),
     page: `${PODS}#another-container-of-the-pod-fails`,
   },
   {
     reasons: ['MemberListUnknownMember'],
-    offer: inspectUnknownMember,
+    suggest: inspectUnknownMember,
     page: `${UNEXPECTED_MEMBERS}#etcd-lists-an-unknown-member`,
   },
-  { reasons: ['RepairDelayed'], offer: describe, page: DATA },
-  { reasons: ['ForeignMembers'], offer: foreignObjects, page: UNEXPECTED_MEMBERS },
-  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/guides/migration.md' },
+  { reasons: ['RepairDelayed'], suggest: describePod, page: DATA },
+  { reasons: ['ForeignMembers'], suggest: inspectForeignObjects, page: UNEXPECTED_MEMBERS },
+  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], suggest: editField('takeover'), page: 'docs/guides/migration.md' },
   {
     reasons: ['BudgetTaken'],
-    offer: ({ cluster }, kubectl) => [
+    suggest: ({ cluster }, kubectl) => [
       {
         purpose: 'check who owns the PodDisruptionBudget',
         command: kubectl(`get poddisruptionbudget ${cluster} -o yaml`),
@@ -218,31 +233,31 @@ const GROUPS = [
   // etcd
   {
     reasons: ['OutOfMemory'],
-    offer: edit('resources.limits.memory', 'raise'),
+    suggest: editField('resources.limits.memory', 'raise'),
     page: `${PODS}#etcd-runs-out-of-memory`,
   },
-  { reasons: ['VolumeFull'], offer: all(growVolume, storage), page: `${SPACE}#the-volume-is-full` },
-  { reasons: ['NotAnswering'], offer: silent, page: PODS },
-  { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
-  { reasons: ['SpaceLow'], offer: all(stillWrites, growVolume, makeRoom), page: `${SPACE}#keep-it-small` },
-  { reasons: ['SpaceExhausted'], offer: makeRoom, page: `${SPACE}#writes-are-refused` },
+  { reasons: ['VolumeFull'], suggest: combine(expandVolume, listStorageClasses), page: `${SPACE}#the-volume-is-full` },
+  { reasons: ['NotAnswering'], suggest: diagnoseUnresponsive, page: PODS },
+  { reasons: ['CrashLooping'], suggest: showEtcdLogs(' --previous'), page: PODS },
+  { reasons: ['SpaceLow'], suggest: combine(checkGrowth, expandVolume, freeUpSpace), page: `${SPACE}#keep-it-small` },
+  { reasons: ['SpaceExhausted'], suggest: freeUpSpace, page: `${SPACE}#writes-are-refused` },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],
-    offer: all(
-      volume,
-      replaceRefused,
-      retry('only if disks were mixed up and you have corrected that, retry the member'),
-      backToSnapshot,
+    suggest: combine(
+      describeVolume,
+      replaceRejectedMember,
+      retryMember('only if disks were mixed up and you have corrected that, retry the member'),
+      recoverFromSnapshot,
     ),
     page: DATA,
   },
   {
     reasons: ['RepairExhausted'],
-    offer: all(
-      pastRepairs,
-      volume,
-      avoidNode,
-      retry(
+    suggest: combine(
+      showPastRepairs,
+      describeVolume,
+      cordonNode,
+      retryMember(
         'after fixing the disk, node or StorageClass that causes this, allow another repair, which discards this volume',
       ),
     ),
@@ -250,20 +265,24 @@ const GROUPS = [
   },
 
   // Quorum is lost. The condition lists the recovery options, and the runbook explains what they lose.
-  { reasons: ['QuorumLost'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
-  { reasons: ['RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: RECOVERY_STUCK },
-  { reasons: ['VolumeCopied'], offer: recovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
-  { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
-  { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/runbooks/restore-failing.md' },
-  { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },
+  { reasons: ['QuorumLost'], suggest: combine(waitForQuorum, bringNodesBack, startRecovery), page: QUORUM_LOSS },
+  {
+    reasons: ['RecoveryBlocked'],
+    suggest: combine(waitForQuorum, bringNodesBack, startRecovery),
+    page: RECOVERY_STUCK,
+  },
+  { reasons: ['VolumeCopied'], suggest: startRecovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
+  { reasons: ['AllDataLost'], suggest: combine(listSnapshots, startRecovery), page: QUORUM_LOSS },
+  { reasons: ['SeedingFailed'], suggest: combine(watch, describeSeedPod), page: 'docs/runbooks/restore-failing.md' },
+  { reasons: ['Recovering'], suggest: watch, page: QUORUM_LOSS },
   {
     reasons: ['RecoveryRefused'],
-    offer: edit('or remove spec.recovery'),
+    suggest: editField('or remove spec.recovery'),
     page: `${RECOVERY_STUCK}#the-recovery-is-refused`,
   },
 
   // Restores and snapshots
-  { reasons: ['RestoreBlocked'], offer: all(nodesBack, restores), page: RESTORES },
+  { reasons: ['RestoreBlocked'], suggest: combine(bringNodesBack, describeRestores), page: RESTORES },
   {
     reasons: [
       'Restoring',
@@ -274,12 +293,12 @@ const GROUPS = [
       'RestoreComplete',
       'SnapshotNotOpened',
     ],
-    offer: all(watch, restores),
+    suggest: combine(watch, describeRestores),
     page: RESTORES,
   },
   {
     reasons: ['BackupFailed', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
-    offer: store,
+    suggest: checkStore,
     page: 'docs/runbooks/backup-unhealthy.md',
   },
   {
@@ -309,7 +328,7 @@ const GROUPS = [
       'StoreUnreachable',
       'StoreRefused',
     ],
-    offer: store,
+    suggest: checkStore,
     page: SNAPSHOTS,
   },
 
@@ -322,22 +341,22 @@ const GROUPS = [
       'SnapshotNotEncrypted',
       'SnapshotKeyUnusable',
     ],
-    offer: all(snapshots, edit('the snapshot to restore, if it is specified')),
+    suggest: combine(listSnapshots, editField('the snapshot to restore, if it is specified')),
     page: SNAPSHOTS,
   },
 
   // Certificates and passwords
   {
     reasons: ['CertificateExpiring', 'CertificateExpired'],
-    offer: all(issuance, secrets),
+    suggest: combine(checkCertManager, showSecretRefs),
     page: 'docs/runbooks/certificate-expiring.md',
   },
   {
     reasons: ['CertificateNotYetValid', 'SanMissing', 'UsageMissing', 'TLSHandshakeFailed'],
-    offer: all(issuance, secrets),
-    page: SECRETS,
+    suggest: combine(checkCertManager, showSecretRefs),
+    page: ROTATION,
   },
-  { reasons: ['CertificateNotIssued', 'CertManagerNotInstalled'], offer: issuance, page: TLS },
+  { reasons: ['CertificateNotIssued', 'CertManagerNotInstalled'], suggest: checkCertManager, page: TLS },
   {
     reasons: [
       'CertificateUnreadable',
@@ -351,12 +370,12 @@ const GROUPS = [
       'CaChangedAtOnce',
       'AuthCredentialsRejected',
     ],
-    offer: secrets,
-    page: SECRETS,
+    suggest: showSecretRefs,
+    page: ROTATION,
   },
-  { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], offer: all(watch, secrets), page: SECRETS },
-  { reasons: ['SecretUnread'], offer: all(secrets, runtime), page: SECRETS },
-  { reasons: ['AuthRequiredNotConfigured'], offer: edit('spec.auth'), page: SECRETS },
+  { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], suggest: combine(watch, showSecretRefs), page: ROTATION },
+  { reasons: ['SecretUnread'], suggest: combine(showSecretRefs, checkOperator), page: ROTATION },
+  { reasons: ['AuthRequiredNotConfigured'], suggest: editField('spec.auth'), page: ROTATION },
 ] as const satisfies readonly Group[];
 
 type Grouped = (typeof GROUPS)[number]['reasons'][number];

@@ -13,9 +13,9 @@ import { quorumStatus } from '../../runtime/core/report/report.ts';
 import { decisionsIn } from '../../test/scenarios/runner.ts';
 import { removableMemberID } from '../cluster/details.ts';
 import { ifKnown, known, type ObservedCluster } from '../cluster/observed.ts';
-import { recoveryOf } from '../commands/recover/model.ts';
-import { retryOf } from '../commands/replace/retry.ts';
-import { explanationOf } from './explain.ts';
+import { buildRecovery } from '../commands/recover/model.ts';
+import { buildRetry } from '../commands/replace/retry.ts';
+import { buildExplanation } from './explain.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
 
@@ -63,7 +63,7 @@ const states = readdirSync(directory)
   );
 
 const explain = (cluster: ObservedCluster) =>
-  explanationOf(cluster, { events: known([]), runtimeSeenAt: known(undefined) }, kubectl);
+  buildExplanation(cluster, { events: known([]), runtimeSeenAt: known(undefined) }, kubectl);
 
 /** Everything that `explain`, `recover`, `retry` and `ctl` recommend or allow. */
 const adviceFor = (cluster: ObservedCluster) => {
@@ -72,8 +72,8 @@ const adviceFor = (cluster: ObservedCluster) => {
   return {
     ...{ state, reason: waitsFor?.reason, meaning, actions, pages, consents, unheard },
     removable: removableMemberID(waitsFor?.details),
-    recovery: recoveryOf(cluster, explanation, kubectl).stage,
-    retries: ifKnown(cluster.members)?.map((member) => retryOf(cluster, member, false).stage),
+    recovery: buildRecovery(cluster, explanation, kubectl).stage,
+    retries: ifKnown(cluster.members)?.map((member) => buildRetry(cluster, member, false).stage),
   };
 };
 

@@ -6,9 +6,9 @@
 import type { CallOptions, Kube } from '../../runtime/ports/kube.ts';
 import type { Kubectl } from '../advice/actions.ts';
 import type { ExitCode } from '../cluster/health.ts';
-import type { Named } from '../util/completion.ts';
-import { type Page, plain } from '../util/terminal.ts';
-import { Problem } from './problem.ts';
+import type { ArgumentKind } from '../util/completion.ts';
+import { type Page, sanitize } from '../util/terminal.ts';
+import { CommandError } from './command-error.ts';
 
 export type Output = 'text' | 'json' | 'yaml';
 
@@ -19,7 +19,7 @@ export type CommandContext = {
   /** Whether stdout is a terminal that supports clearing the screen. */
   readonly redraws: boolean;
   /** Whether the session is interactive. A command must not prompt otherwise. */
-  readonly canAsk: boolean;
+  readonly canPrompt: boolean;
   /** Prompts for one line. Resolves to undefined on Ctrl-C or Ctrl-D. */
   ask(question: string): Promise<string | undefined>;
   /** Aborted on Ctrl-C. */
@@ -28,7 +28,7 @@ export type CommandContext = {
   /** Sleeps, and returns early on Ctrl-C. */
   pause(ms: number): Promise<void>;
   print(text: string): void;
-  complain(text: string): void;
+  printError(text: string): void;
   /** Reads a file, or stdin if the path is `-`. */
   readText(path: string): Promise<string>;
   /** Creates a file that only the current user can read, and returns its absolute path. */
@@ -54,10 +54,10 @@ export type Connection = {
   /** Runs kubectl and streams its output. Throws at the end of the stream if kubectl failed. */
   stream(args: readonly string[]): AsyncIterable<Uint8Array>;
   /** Runs kubectl with `input` on stdin and returns its output and error message. */
-  ask(args: readonly string[], input: string): Promise<{ readonly said: string; readonly complaint: string }>;
+  ask(args: readonly string[], input: string): Promise<{ readonly stdout: string; readonly stderr: string }>;
 };
 
-export type Given = {
+export type CommandArgs = {
   readonly name: string | undefined;
   /** The arguments after the name or `--`, for commands with {@link Command.second} or {@link Command.rest}. */
   readonly rest: readonly string[];
@@ -66,7 +66,7 @@ export type Given = {
 };
 
 /** A positional argument. `names` selects what the shell completes for it, and defaults to cluster names. */
-export type Argument = { readonly name: string; readonly what: string; readonly names?: Named };
+export type Argument = { readonly name: string; readonly description: string; readonly names?: ArgumentKind };
 
 export type Command = {
   /** One word, or two if it belongs to a group, such as `snapshot take`. */
@@ -75,72 +75,73 @@ export type Command = {
   readonly summary: string;
   /** Written `<name>` if required and `[name]` if optional. */
   readonly argument?: Argument;
-  /** The positional argument after {@link argument}, passed as the first element of {@link Given.rest}. */
+  /** The positional argument after {@link argument}, passed as the first element of {@link CommandArgs.rest}. */
   readonly second?: Argument;
   /** Variadic arguments. After `--` they may start with a hyphen. */
-  readonly rest?: { readonly name: string; readonly what: string };
-  readonly options?: readonly { readonly flags: string; readonly what: string }[];
+  readonly rest?: { readonly name: string; readonly description: string };
+  readonly options?: readonly { readonly flags: string; readonly description: string }[];
   /** Help text printed after the options, such as exit codes and examples. */
-  readonly more?: string;
+  readonly helpFooter?: string;
   /** Returns the exit code. */
-  run(ctx: CommandContext, given: Given): Promise<number>;
+  run(ctx: CommandContext, args: CommandArgs): Promise<number>;
 };
 
 type Reporting<R extends object> = {
   /** Collects the report. `-o json` prints it as is, so its shape must stay backward compatible. */
-  report(ctx: CommandContext, given: Given): Promise<R>;
+  report(ctx: CommandContext, args: CommandArgs): Promise<R>;
   /** Renders the report as text. Control characters have already been removed from it. */
-  text(page: Page, report: R, ctx: CommandContext, given: Given): Promise<string> | string;
+  text(page: Page, report: R, ctx: CommandContext, args: CommandArgs): Promise<string> | string;
   /** The exit code is independent of the output format, because scripts rely on both. */
   exitCode(report: R): ExitCode;
 };
 
-export const formatted = async (output: Exclude<Output, 'text'>, report: object): Promise<string> =>
+export const serializeReport = async (output: Exclude<Output, 'text'>, report: object): Promise<string> =>
   output === 'json'
     ? JSON.stringify(report, undefined, 2)
     : `---\n${(await import('yaml')).stringify(report).trimEnd()}`;
 
-const LOOK_EVERY_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 const CLEAR = '\u001b[H\u001b[2J';
 
 /**
  * Waits for the poll interval and polls again. Returns the last result on a transient error, so that an API server
  * restart does not terminate a watch.
  */
-export const lookAgain = async <T>(ctx: CommandContext, look: () => Promise<T>, last: T): Promise<T> => {
-  await ctx.pause(LOOK_EVERY_MS);
+export const pollAgain = async <T>(ctx: CommandContext, poll: () => Promise<T>, last: T): Promise<T> => {
+  await ctx.pause(POLL_INTERVAL_MS);
   try {
-    return ctx.signal.aborted ? last : await look();
+    return ctx.signal.aborted ? last : await poll();
   } catch (error) {
-    if (error instanceof Problem) throw error;
-    if (!ctx.signal.aborted) ctx.complain(`${error instanceof Error ? error.message : error}; trying again`);
+    if (error instanceof CommandError) throw error;
+    if (!ctx.signal.aborted) ctx.printError(`${error instanceof Error ? error.message : error}; trying again`);
     return last;
   }
 };
 
 /** The report without its timestamps. When the screen is not redrawn, a watch prints again only if this changes. */
-const essence = (report: object): string => JSON.stringify(report, (key, value) => (key === 'at' ? undefined : value));
+const fingerprint = (report: object): string =>
+  JSON.stringify(report, (key, value) => (key === 'at' ? undefined : value));
 
 export const reporting =
   <R extends object>({ report, text, exitCode }: Reporting<R>): Command['run'] =>
-  async (ctx, given) => {
+  async (ctx, args) => {
     const { output, page, signal } = ctx;
-    const look = async (): Promise<R> => plain(await report(ctx, given));
+    const poll = async (): Promise<R> => sanitize(await report(ctx, args));
     const show = async (found: R): Promise<string> =>
-      output === 'text' ? await text(page, found, ctx, given) : await formatted(output, found);
-    let found = await look();
-    if (given.options.watch !== true) {
+      output === 'text' ? await text(page, found, ctx, args) : await serializeReport(output, found);
+    let found = await poll();
+    if (args.options.watch !== true) {
       ctx.print(await show(found));
       return exitCode(found);
     }
     const redraws = ctx.redraws && output === 'text';
     let printed = '';
     while (!signal.aborted) {
-      const news = essence(found);
+      const current = fingerprint(found);
       if (redraws) ctx.print(`${CLEAR}${await show(found)}\n\nPress Ctrl-C to exit.`);
-      else if (news !== printed) ctx.print(await show(found));
-      printed = news;
-      found = await lookAgain(ctx, look, found);
+      else if (current !== printed) ctx.print(await show(found));
+      printed = current;
+      found = await pollAgain(ctx, poll, found);
     }
     return exitCode(found);
   };

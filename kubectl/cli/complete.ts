@@ -3,26 +3,26 @@
  * user's command line.
  */
 import { resources } from '../../runtime/ports/kube.ts';
-import { overviewOf } from '../cluster/overview.ts';
-import { WORDS } from '../cluster/status-text.ts';
+import { buildOverview } from '../cluster/overview.ts';
+import { STATE_LABELS } from '../cluster/status-text.ts';
 import {
-  type Asked,
-  beginning,
   type Candidate,
-  completionOf,
   completionText,
+  computeCompletion,
+  filterByPrefix,
   type Grammar,
+  type RemoteCandidates,
 } from '../util/completion.ts';
-import { plain } from '../util/terminal.ts';
+import { sanitize } from '../util/terminal.ts';
 import type { Connection } from './command.ts';
-import { readClaims } from './read.ts';
+import { readEtcdClusters } from './read.ts';
 
 /** Users do not wait longer than this for completions. */
 const DEADLINE_MS = 2_000;
 
-const ask = async (
+const listCandidates = async (
   { kube, namespace }: Connection,
-  what: Asked,
+  what: RemoteCandidates,
   cluster: string | undefined,
   signal: AbortSignal,
 ): Promise<Candidate[]> => {
@@ -44,8 +44,8 @@ const ask = async (
       what: (status?.phase ?? 'Pending').toLowerCase(),
     }));
   }
-  const { items } = overviewOf(await readClaims(reader, namespace), Date.now(), namespace);
-  return items.map(({ name, state }) => ({ word: name, what: WORDS[state] }));
+  const { items } = buildOverview(await readEtcdClusters(reader, namespace), Date.now(), namespace);
+  return items.map(({ name, state }) => ({ word: name, what: STATE_LABELS[state] }));
 };
 
 /** `connect` receives the flags typed so far. */
@@ -55,10 +55,12 @@ export const complete = async (
   connect: (flags: Readonly<Record<string, string>>) => Promise<Connection>,
   signal: AbortSignal,
 ): Promise<string> => {
-  const { candidates, given, cluster } = completionOf(grammar, words);
+  const { candidates, given, cluster } = computeCompletion(grammar, words);
   if (typeof candidates !== 'string' || candidates === 'files') return completionText(candidates);
   try {
-    return completionText(plain(beginning(await ask(await connect(given), candidates, cluster, signal), words)));
+    return completionText(
+      sanitize(filterByPrefix(await listCandidates(await connect(given), candidates, cluster, signal), words)),
+    );
   } catch {
     return completionText([]);
   }

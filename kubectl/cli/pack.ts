@@ -6,10 +6,14 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-export const packed = async (folder: string, files: ReadonlyMap<string, string>, at: number): Promise<Uint8Array> => {
+export const createArchive = async (
+  directory: string,
+  files: ReadonlyMap<string, string>,
+  at: number,
+): Promise<Uint8Array> => {
   const archive = pack();
   for (const [path, text] of files) {
-    archive.entry({ name: `${folder}/${path}`, mtime: new Date(at), mode: 0o600 }, text);
+    archive.entry({ name: `${directory}/${path}`, mtime: new Date(at), mode: 0o600 }, text);
   }
   archive.finalize();
   return gzipSync(await buffer(archive));

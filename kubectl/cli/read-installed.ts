@@ -6,8 +6,8 @@ import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
 import type { Installed } from '../cluster/forecast.ts';
 import { ifKnown, missingIn, type NotShown, type Read } from '../cluster/observed.ts';
-import { Problem } from './problem.ts';
-import { attempt, type Reader } from './read.ts';
+import { CommandError } from './command-error.ts';
+import { type Reader, tryRead } from './read.ts';
 
 export type Composition = KubeObject & {
   readonly spec: {
@@ -24,20 +24,20 @@ export const compositions: Resource<Composition> = {
 };
 
 /** The apiVersion of the inputs of the operator's pipeline steps. */
-const INPUTS = 'functions.etcd-operator.cozystack.io/v1alpha1';
-const USUAL_STEPS = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'];
+const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';
+const DEFAULT_STEPS = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'];
 
 /** The steps of the default Composition. The image repository is inferred from a member's image. */
-const usualSteps = (image: string | undefined): Installed['steps'] =>
-  USUAL_STEPS.map((kind) => ({
-    apiVersion: INPUTS,
+const defaultSteps = (image: string | undefined): Installed['steps'] =>
+  DEFAULT_STEPS.map((kind) => ({
+    apiVersion: INPUT_API_VERSION,
     kind,
     ...(kind === 'Members' && image !== undefined ? { imageRepository: image.replace(/:[^/]*$/, '') } : {}),
   }));
 
 /** The operator's own steps in a Composition. */
-export const stepsOf = ({ spec }: Composition): Installed['steps'] | undefined =>
-  spec.pipeline?.flatMap(({ input }) => (input?.apiVersion === INPUTS ? [input] : []));
+export const operatorSteps = ({ spec }: Composition): Installed['steps'] | undefined =>
+  spec.pipeline?.flatMap(({ input }) => (input?.apiVersion === INPUT_API_VERSION ? [input] : []));
 
 /**
  * Throws if the policies cannot be read and the cluster is new, because unlike a running cluster it has no record of
@@ -51,35 +51,35 @@ export const readInstalled = async (
 ): Promise<{ readonly installed: Installed; readonly notShown: readonly NotShown[] }> => {
   const options = { signal, deadlineMs };
   const what = 'the defaults from EtcdPolicies';
-  const [found, policies, place] = await Promise.all([
-    attempt(
+  const [found, policies, namespaceObject] = await Promise.all([
+    tryRead(
       '',
       '',
       kube.list(compositions, options).then(({ items }) => items),
     ),
-    attempt(
+    tryRead(
       what,
       'list etcdpolicies',
       kube.list(resources.etcdpolicies, options).then(({ items }) => items),
     ),
-    attempt(what, `get namespace ${namespace}`, kube.get({ resource: resources.namespaces, name: namespace }, options)),
+    tryRead(what, `get namespace ${namespace}`, kube.get({ resource: resources.namespaces, name: namespace }, options)),
   ]);
   const named = (etcdCluster?.spec as { crossplane?: { compositionRef?: { name?: string } } } | undefined)?.crossplane
     ?.compositionRef?.name;
   const all = (ifKnown(found) ?? []).filter(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
   const composition = all.find(({ metadata }) => metadata.name === named) ?? all[0];
-  const steps = composition === undefined ? undefined : stepsOf(composition);
-  const missing = missingIn([policies, place]).slice(0, 1);
+  const steps = composition === undefined ? undefined : operatorSteps(composition);
+  const missing = missingIn([policies, namespaceObject]).slice(0, 1);
   if (missing[0] !== undefined && etcdCluster?.status?.clusterID === undefined) {
-    throw new Problem(
+    throw new CommandError(
       `Cannot determine whether the EtcdPolicies accept this new cluster or which defaults they set: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its Accepted condition.`,
     );
   }
   return {
     installed: {
-      steps: steps ?? usualSteps(image),
+      steps: steps ?? defaultSteps(image),
       policies: missing.length > 0 ? [] : (ifKnown(policies) ?? []),
-      namespaceLabels: ifKnown(place)?.metadata.labels ?? {},
+      namespaceLabels: ifKnown(namespaceObject)?.metadata.labels ?? {},
     },
     notShown: missing,
   };
@@ -87,7 +87,7 @@ export const readInstalled = async (
 
 /** Cordoned nodes determine which member is removed first. */
 export const readCordoned = ({ kube, signal, deadlineMs }: Reader): Promise<Read<ReadonlySet<string>>> =>
-  attempt(
+  tryRead(
     'whether a node is cordoned, in which case its member would be removed first',
     'list nodes',
     kube

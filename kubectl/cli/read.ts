@@ -14,36 +14,36 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
-import { type DeletedCluster, deletedClusters, untilWords } from '../cluster/deleted.ts';
+import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
-import { Problem } from './problem.ts';
+import { CommandError } from './command-error.ts';
 
 /** Limits the event requests for unhealthy Pods, so as not to add load to a struggling API server. */
-const MAX_PODS_ASKED = 3;
+const MAX_POD_EVENT_QUERIES = 3;
 
 export type Reader = { readonly kube: Kube; readonly signal: AbortSignal; readonly deadlineMs: number | undefined };
 
 /** Creates a reader for this connection that is cancelled when the user interrupts the command. */
-export const readerOf = ({ kube, deadlineMs }: Connection, { signal }: CommandContext): Reader => ({
+export const createReader = ({ kube, deadlineMs }: Connection, { signal }: CommandContext): Reader => ({
   kube,
   signal,
   deadlineMs,
 });
 
 /** Turns a failed read, such as a missing permission, into a gap in the output instead of an error. */
-export const attempt = async <T>(what: string, right: string, work: Promise<T>): Promise<Read<T>> => {
+export const tryRead = async <T>(what: string, permission: string, work: Promise<T>): Promise<Read<T>> => {
   try {
     return known(await work);
   } catch (error) {
     // Connection and authentication errors affect every request, so report them once instead of as many gaps.
-    if (!isKubeError(error) || ENDS_ALL.includes(error.reason)) throw error;
-    const why = error.reason === 'Forbidden' ? `you lack permission to ${right}` : error.message;
+    if (!isKubeError(error) || FATAL_REASONS.includes(error.reason)) throw error;
+    const why = error.reason === 'Forbidden' ? `you lack permission to ${permission}` : error.message;
     return { known: false, missing: { what, why } };
   }
 };
 
-const ENDS_ALL: readonly KubeErrorReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
+const FATAL_REASONS: readonly KubeErrorReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
 
 const inNamespace = (namespace: string): string => `in namespace ${namespace}`;
 
@@ -57,21 +57,21 @@ export const readAll = async <T extends KubeObject>(
     return (await kube.list(resource, { namespace, signal, deadlineMs })).items;
   } catch (error) {
     if (isKubeError(error, 'NotServed')) {
-      throw new Problem(
+      throw new CommandError(
         `This Kubernetes cluster does not serve ${resource.kind}s: the etcd operator is not installed.`,
       );
     }
     if (isKubeError(error, 'Forbidden')) {
       const where = namespace === undefined ? 'in all namespaces' : inNamespace(namespace);
       const hint = namespace === undefined ? ' Use -n to specify a namespace that you can access.' : '';
-      throw new Problem(`You lack permission to list ${resource.plural} ${where}.${hint}`);
+      throw new CommandError(`You lack permission to list ${resource.plural} ${where}.${hint}`);
     }
     throw error;
   }
 };
 
 /** Lists the EtcdClusters in one namespace, or in all namespaces. */
-export const readClaims = (reader: Reader, namespace: string | undefined) =>
+export const readEtcdClusters = (reader: Reader, namespace: string | undefined) =>
   readAll(reader, resources.etcdclusters, namespace);
 
 /** Lists deleted clusters with retained volumes. Empty if the user lacks permission to list volumes. */
@@ -81,30 +81,30 @@ export const readDeleted = (
 ): Promise<Read<readonly DeletedCluster[]>> => {
   const options = { namespace, labelSelector: LABELS.retained, signal, deadlineMs };
   const found = kube.list(resources.persistentvolumeclaims, options).then(
-    ({ items }) => deletedClusters(items),
+    ({ items }) => findDeletedClusters(items),
     (error: unknown) => {
       if (isKubeError(error, 'Forbidden')) return [];
       throw error;
     },
   );
-  return attempt('deleted clusters with retained volumes', 'list persistentvolumeclaims', found);
+  return tryRead('deleted clusters with retained volumes', 'list persistentvolumeclaims', found);
 };
 
-const absent = async (reader: Reader, namespace: string, name: string): Promise<Problem> => {
+const notFoundError = async (reader: Reader, namespace: string, name: string): Promise<CommandError> => {
   const deleted = ifKnown(await readDeleted(reader, namespace))?.find((one) => one.name === name);
   if (deleted !== undefined) {
-    return new Problem(
-      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
+    return new CommandError(
+      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
     );
   }
-  const others = (await readClaims(reader, namespace)).map((etcdCluster) => etcdCluster.metadata.name);
+  const others = (await readEtcdClusters(reader, namespace)).map((etcdCluster) => etcdCluster.metadata.name);
   const known = others.length === 0 ? 'It has no clusters.' : `It has: ${others.slice(0, 20).join(', ')}.`;
-  return new Problem(
+  return new CommandError(
     `Namespace ${namespace} has no EtcdCluster ${name}. ${known} To see all namespaces: kubectl etcd status -A`,
   );
 };
 
-const ofCluster = <T extends { readonly spec: { readonly clusterRef: { readonly name: string } } }>(
+const filterByCluster = <T extends { readonly spec: { readonly clusterRef: { readonly name: string } } }>(
   name: string,
   all: Read<readonly T[]>,
 ): Read<readonly T[]> => (all.known ? known(all.value.filter(({ spec }) => spec.clusterRef.name === name)) : all);
@@ -119,9 +119,9 @@ export const readCluster = async (
   const options = { signal, deadlineMs };
   const where = inNamespace(namespace);
   const get = <T extends KubeObject>(resource: Resource<T>, what: string) =>
-    attempt(what, `get ${resource.plural} ${where}`, kube.get({ resource, namespace, name }, options));
+    tryRead(what, `get ${resource.plural} ${where}`, kube.get({ resource, namespace, name }, options));
   const list = <T extends KubeObject>(resource: Resource<T>, what: string, labelSelector?: string) =>
-    attempt(
+    tryRead(
       what,
       `list ${resource.plural} ${where}`,
       kube.list(resource, { namespace, labelSelector, ...options }).then(({ items }) => items),
@@ -136,9 +136,10 @@ export const readCluster = async (
     list(resources.etcdrestores, 'whether a restore is in progress'),
   ]);
   if (!etcdCluster.known && !quorum.known) {
-    throw new Problem(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
+    throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
   }
-  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined) throw await absent(reader, namespace, name);
+  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined)
+    throw await notFoundError(reader, namespace, name);
   return {
     name,
     namespace,
@@ -147,8 +148,8 @@ export const readCluster = async (
     quorum,
     members,
     pods,
-    snapshots: ofCluster(name, snapshots),
-    restores: ofCluster(name, restores),
+    snapshots: filterByCluster(name, snapshots),
+    restores: filterByCluster(name, restores),
   };
 };
 
@@ -160,18 +161,18 @@ export const readCauses = async (
 ): Promise<ObservedCauses> => {
   const options = { signal, deadlineMs };
   // A Pod and its volume have the same name, so one request returns the events of both.
-  const about = [name, ...pods.slice(0, MAX_PODS_ASKED)].map(
+  const about = [name, ...pods.slice(0, MAX_POD_EVENT_QUERIES)].map(
     async (one): Promise<Event[]> =>
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
   );
   const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
   const [events, runtimeSeenAt] = await Promise.all([
-    attempt(
+    tryRead(
       'recent events',
       `list events ${inNamespace(namespace)}`,
       Promise.all(about).then((all) => all.flat()),
     ),
-    attempt(
+    tryRead(
       'whether the operator is running',
       `get leases ${inNamespace(SYSTEM_NAMESPACE)}`,
       kube.get(lease, options).then((found) => found?.spec?.renewTime),
@@ -181,7 +182,7 @@ export const readCauses = async (
 };
 
 /** Adds the `Killing` events of all member Pods, including deleted ones, with one request for the whole namespace. */
-export const withStops = async (
+export const withPodStopEvents = async (
   { kube, signal, deadlineMs }: Reader,
   { namespace, name }: ObservedCluster,
   events: Read<readonly Event[]>,
@@ -190,7 +191,7 @@ export const withStops = async (
   const fieldSelector = 'involvedObject.kind=Pod,reason=Killing';
   const isMember = ({ involvedObject: { name: pod = '' } }: Event): boolean =>
     pod.startsWith(`${name}-`) && /^\d+-[a-z0-9]+$/.test(pod.slice(name.length + 1));
-  return attempt(
+  return tryRead(
     'which Pods Kubernetes stopped',
     `list events ${inNamespace(namespace)}`,
     kube

@@ -11,11 +11,11 @@ async function* broken(): AsyncGenerator<Uint8Array> {
 }
 
 test('a saved file is complete or absent, private, and never overwrites another', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const path = join(folder, 'a.db');
+  const directory = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const path = join(directory, 'a.db');
   await assert.rejects(save(path, broken()), /cut off/);
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
   await save(path, Buffer.from('first'));
   await assert.rejects(save(path, Buffer.from('second')), /already exists/);
   assert.deepEqual([await readFile(path, 'utf8'), (await stat(path)).mode & 0o777], ['first', 0o600]);

@@ -5,11 +5,12 @@ import { existsSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { CommandContext } from './command.ts';
-import { Problem } from './problem.ts';
+import { CommandError } from './command-error.ts';
 
 export const save: CommandContext['save'] = async (name, content) => {
   const path = resolve(name);
-  if (existsSync(path)) throw new Problem(`${path} already exists and was not overwritten. Move or delete it first.`);
+  if (existsSync(path))
+    throw new CommandError(`${path} already exists and was not overwritten. Move or delete it first.`);
   const part = `${path}.${process.pid}.part`;
   // `wx` prevents a symlink planted by another user from redirecting the write.
   const file = await open(part, 'wx', 0o600);

@@ -3,12 +3,12 @@
  * prompt, `--yes`, `-o`, exit codes and resuming. The operator does the work, so it continues if the plugin exits.
  */
 import { isKubeError } from '../../runtime/ports/kube.ts';
-import { STAGE_CODES, type Staged } from '../advice/progress.ts';
-import { stagedText } from '../advice/progress-text.ts';
+import { STAGE_EXIT_CODES, type TaskProgress } from '../advice/progress.ts';
+import { taskProgressText } from '../advice/progress-text.ts';
 import type { ExitCode } from '../cluster/health.ts';
-import { type Page, plain } from '../util/terminal.ts';
-import { type Command, type CommandContext, formatted, type Given, lookAgain } from './command.ts';
-import { Problem } from './problem.ts';
+import { type Page, sanitize } from '../util/terminal.ts';
+import { type Command, type CommandArgs, type CommandContext, pollAgain, serializeReport } from './command.ts';
+import { CommandError } from './command-error.ts';
 
 export const TASK_CODES_TEXT = `
 Ctrl-C only stops waiting: the operator continues the operation.
@@ -19,23 +19,23 @@ Exit codes:
   2  The operation was refused or failed
   4  Not started: confirm at the prompt or pass --yes`;
 
-export type Prepared<R extends Staged> = {
+export type Prepared<R extends TaskProgress> = {
   readonly report: R;
   /** The confirmation prompt and the word that the user must type. Omitted for harmless operations. */
-  readonly consent?: {
+  readonly confirmation?: {
     readonly question: string;
     readonly word: string;
     /** Identifies the data that would be discarded. The confirmation is void if this changes during the prompt. */
     readonly about: string;
   };
   /** Submits the request. Only called while the report's stage is `Ready`. */
-  begin(): Promise<void>;
+  submit(): Promise<void>;
   /** Reads the current progress of the request. */
-  look(): Promise<R>;
+  poll(): Promise<R>;
 };
 
-type Task<R extends Staged> = {
-  prepare(ctx: CommandContext, given: Given): Promise<Prepared<R>>;
+type Task<R extends TaskProgress> = {
+  prepare(ctx: CommandContext, args: CommandArgs): Promise<Prepared<R>>;
   /**
    * Renders the summary shown before the operation starts, from a report without control characters. If it returns
    * undefined, the report's `says` is printed instead.
@@ -43,72 +43,76 @@ type Task<R extends Staged> = {
   text?(page: Page, report: R): string | undefined;
 };
 
-const agrees = async (ctx: CommandContext, given: Given, { consent }: Prepared<Staged>): Promise<boolean> => {
-  if (consent === undefined || given.options.yes === true) return true;
-  if (!ctx.canAsk || ctx.output !== 'text') return false;
-  const answer = await ctx.ask(`\n${consent.question} (Enter cancels): `);
-  return answer?.trim() === consent.word;
+const confirm = async (
+  ctx: CommandContext,
+  args: CommandArgs,
+  { confirmation }: Prepared<TaskProgress>,
+): Promise<boolean> => {
+  if (confirmation === undefined || args.options.yes === true) return true;
+  if (!ctx.canPrompt || ctx.output !== 'text') return false;
+  const answer = await ctx.ask(`\n${confirmation.question} (Enter cancels): `);
+  return answer?.trim() === confirmation.word;
 };
 
 /** Extracts the missing permission from the API server's verbose Forbidden message. */
-export const refusal = (message: string): string => {
+export const describeForbidden = (message: string): string => {
   const [, verb, resource, namespace] =
     /cannot (\w+) resource "([\w/]+)".* in the namespace "([\w-]+)"/.exec(message) ?? [];
   return verb === undefined ? message : `You lack permission to ${verb} ${resource} in namespace ${namespace}.`;
 };
 
-const beginning = async ({ begin }: Prepared<Staged>): Promise<void> => {
+const submit = async ({ submit: begin }: Prepared<TaskProgress>): Promise<void> => {
   try {
     await begin();
   } catch (error) {
     throw isKubeError(error, 'Forbidden', 'Invalid')
-      ? new Problem(`Nothing was changed. ${refusal(error.message)}`)
+      ? new CommandError(`Nothing was changed. ${describeForbidden(error.message)}`)
       : error;
   }
 };
 
 export const task =
-  <R extends Staged>({ prepare, text }: Task<R>): Command['run'] =>
-  async (ctx, given) => {
-    const say = (line: string): void => {
+  <R extends TaskProgress>({ prepare, text }: Task<R>): Command['run'] =>
+  async (ctx, args) => {
+    const printText = (line: string): void => {
       if (ctx.output === 'text') ctx.print(line);
     };
-    const sentence = (report: R): string => stagedText(ctx.page, report);
-    const ended = async (report: R): Promise<ExitCode> => {
-      if (ctx.output !== 'text') ctx.print(await formatted(ctx.output, report));
-      return STAGE_CODES[report.stage];
+    const sentence = (report: R): string => taskProgressText(ctx.page, report);
+    const finish = async (report: R): Promise<ExitCode> => {
+      if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, report));
+      return STAGE_EXIT_CODES[report.stage];
     };
-    let prepared = await prepare(ctx, given);
-    let found = plain(prepared.report);
-    say(text?.(ctx.page, found) ?? sentence(found));
-    let said = sentence(found);
+    let prepared = await prepare(ctx, args);
+    let found = sanitize(prepared.report);
+    printText(text?.(ctx.page, found) ?? sentence(found));
+    let lastPrinted = sentence(found);
     if (found.stage === 'Ready') {
-      if (!(await agrees(ctx, given, prepared))) {
-        say(`\nNothing was changed.${ctx.canAsk ? '' : ' To proceed without a prompt, add --yes.'}`);
-        return await ended(found);
+      if (!(await confirm(ctx, args, prepared))) {
+        printText(`\nNothing was changed.${ctx.canPrompt ? '' : ' To proceed without a prompt, add --yes.'}`);
+        return await finish(found);
       }
       // A member may have failed while the prompt was open.
-      if (prepared.consent !== undefined && given.options.yes !== true) {
-        const { about } = prepared.consent;
-        prepared = await prepare(ctx, given);
-        found = plain(prepared.report);
-        if (prepared.consent?.about !== about) {
-          say('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');
-          return await ended(found);
+      if (prepared.confirmation !== undefined && args.options.yes !== true) {
+        const { about } = prepared.confirmation;
+        prepared = await prepare(ctx, args);
+        found = sanitize(prepared.report);
+        if (prepared.confirmation?.about !== about) {
+          printText('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');
+          return await finish(found);
         }
       }
       if (found.stage === 'Ready') {
-        await beginning(prepared);
-        say('');
-        said = '';
-        found = plain(await prepared.look());
+        await submit(prepared);
+        printText('');
+        lastPrinted = '';
+        found = sanitize(await prepared.poll());
       }
     }
-    const look = async (): Promise<R> => plain(await prepared.look());
+    const poll = async (): Promise<R> => sanitize(await prepared.poll());
     for (;;) {
-      if (sentence(found) !== said) say(sentence(found));
-      said = sentence(found);
-      if (found.stage !== 'Running' || ctx.signal.aborted) return await ended(found);
-      found = await lookAgain(ctx, look, found);
+      if (sentence(found) !== lastPrinted) printText(sentence(found));
+      lastPrinted = sentence(found);
+      if (found.stage !== 'Running' || ctx.signal.aborted) return await finish(found);
+      found = await pollAgain(ctx, poll, found);
     }
   };

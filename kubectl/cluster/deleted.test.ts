@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { memberNote, untilLabel } from '../../api/retained-notes.ts';
-import { deletedClusters, untilWords } from './deleted.ts';
+import { formatRetainedMember, formatRetainedUntil } from '../../api/retained-volume.ts';
+import { findDeletedClusters, formatRetention } from './deleted.ts';
 import { known } from './observed.ts';
-import { overviewOf } from './overview.ts';
+import { buildOverview } from './overview.ts';
 import { overviewText } from './status-text.ts';
 
 const NOW = Date.UTC(2026, 0, 1);
@@ -16,10 +16,10 @@ const volume = (namespace: string, cluster: string, deletedAt: number, until?: n
     namespace,
     labels: {
       [LABELS.retained]: cluster,
-      ...(until === undefined ? {} : { [LABELS.retainedUntil]: untilLabel(until) }),
+      ...(until === undefined ? {} : { [LABELS.retainedUntil]: formatRetainedUntil(until) }),
     },
     annotations: {
-      [ANNOTATIONS.retainedMember]: memberNote({
+      [ANNOTATIONS.retainedMember]: formatRetainedMember({
         clusterID: 'c1',
         memberID: 'a1',
         version: '3.6.16',
@@ -38,9 +38,9 @@ describe('deleted clusters with retained volumes', () => {
   ];
 
   it('are listed once each, most recently deleted first', () => {
-    const found = deletedClusters(volumes);
+    const found = findDeletedClusters(volumes);
     assert.deepEqual(
-      found.map((one) => [one.namespace, one.name, untilWords(one)]),
+      found.map((one) => [one.namespace, one.name, formatRetention(one)]),
       [
         ['team-a', 'demo', 'until 2026-01-04 00:00 UTC'],
         ['team-b', 'old', 'until you delete them'],
@@ -49,16 +49,16 @@ describe('deleted clusters with retained volumes', () => {
   });
 
   it('do not include volumes that were kept only for inspection', () => {
-    assert.deepEqual(deletedClusters([{ metadata: { labels: { [LABELS.retained]: 'demo' } } }]), []);
+    assert.deepEqual(findDeletedClusters([{ metadata: { labels: { [LABELS.retained]: 'demo' } } }]), []);
   });
 
   it('are listed below the existing clusters, even if there are none', () => {
     const page = { width: 100, colours: false };
-    const text = overviewText(page, overviewOf([], NOW, undefined, known(deletedClusters(volumes))));
+    const text = overviewText(page, buildOverview([], NOW, undefined, known(findDeletedClusters(volumes))));
     assert.match(
       text,
       /^No EtcdClusters found in any namespace\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC/,
     );
-    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
+    assert.equal(overviewText(page, buildOverview([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
   });
 });

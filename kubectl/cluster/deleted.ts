@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { readMemberNote, readUntil } from '../../api/retained-notes.ts';
+import { parseRetainedMember, parseRetainedUntil } from '../../api/retained-volume.ts';
 
 export type DeletedCluster = {
   readonly name: string;
@@ -13,13 +13,13 @@ export type DeletedCluster = {
 };
 
 /** One entry per cluster, most recently deleted first. */
-export const deletedClusters = (volumes: readonly PersistentVolumeClaim[]): readonly DeletedCluster[] => {
+export const findDeletedClusters = (volumes: readonly PersistentVolumeClaim[]): readonly DeletedCluster[] => {
   const found = new Map<string, DeletedCluster>();
   for (const { metadata: { labels = {}, annotations = {}, namespace = '' } = {} } of volumes) {
     const name = labels[LABELS.retained];
-    const member = readMemberNote(annotations[ANNOTATIONS.retainedMember]);
+    const member = parseRetainedMember(annotations[ANNOTATIONS.retainedMember]);
     if (name === undefined || member === undefined) continue;
-    const until = readUntil(labels[LABELS.retainedUntil]);
+    const until = parseRetainedUntil(labels[LABELS.retainedUntil]);
     found.set(`${namespace}/${name}`, {
       name,
       namespace,
@@ -31,5 +31,5 @@ export const deletedClusters = (volumes: readonly PersistentVolumeClaim[]): read
 };
 
 /** How long the volumes are retained, such as `until 2026-12-25 02:12 UTC`. */
-export const untilWords = ({ until }: DeletedCluster): string =>
+export const formatRetention = ({ until }: DeletedCluster): string =>
   until === undefined ? 'until you delete them' : `until ${until.slice(0, 16).replace('T', ' ')} UTC`;

@@ -26,7 +26,7 @@ export const removableMemberID = (details: Details | undefined): string | undefi
   /^[0-9a-f]{1,16}$/.exec(details?.unknownMemberID ?? '')?.[0];
 
 /** An option for recovering from quorum loss, as it appears in the plugin's JSON output. */
-export type Consent = {
+export type RecoveryChoice = {
   /** When to choose this option, and what it loses. */
   readonly says: string;
   /** The line to add to the spec of the EtcdCluster. */
@@ -36,7 +36,7 @@ export type Consent = {
   readonly snapshot?: string;
 };
 
-export const recoveryOptions = (details: Details | undefined): Consent[] =>
+export const recoveryOptions = (details: Details | undefined): RecoveryChoice[] =>
   (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot }) => ({
     says: description,
     line: spec,

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { inMember, inOwnPod, membersIn, podFor } from './etcdctl-pod.ts';
+import { buildEtcdctlPod, memberPodCommand, selectEtcdctlTarget, temporaryPodCommand } from './etcdctl-pod.ts';
 
-type Looks = { readonly ready?: boolean; readonly running?: boolean; readonly tls?: boolean };
+type PodOptions = { readonly ready?: boolean; readonly running?: boolean; readonly tls?: boolean };
 
-const member = (name: string, { ready = true, running = true, tls = false }: Looks = {}): Pod => ({
+const member = (name: string, { ready = true, running = true, tls = false }: PodOptions = {}): Pod => ({
   metadata: { name },
   spec: {
     nodeName: 'n1',
@@ -22,28 +22,31 @@ const member = (name: string, { ready = true, running = true, tls = false }: Loo
   },
 });
 
-const found = (...pods: Pod[]) => {
-  const members = membersIn('demo', 'team-a', pods);
+const targetFor = (...pods: Pod[]) => {
+  const members = selectEtcdctlTarget('demo', 'team-a', pods);
   assert.ok(members !== undefined);
   return members;
 };
 
 describe('etcdctl connects to', () => {
   it('the serving members', () => {
-    const members = found(member('demo-0-a', { ready: false }), member('demo-1-b'), member('demo-2-c'));
+    const members = targetFor(member('demo-0-a', { ready: false }), member('demo-1-b'), member('demo-2-c'));
     assert.equal(members.pod.metadata.name, 'demo-1-b');
     assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379,http://demo-2-c.demo.team-a.svc:2379');
   });
 
   it('a survivor without quorum, whose data can still be read', () => {
-    const members = found(member('demo-0-a', { ready: false, running: false }), member('demo-1-b', { ready: false }));
+    const members = targetFor(
+      member('demo-0-a', { ready: false, running: false }),
+      member('demo-1-b', { ready: false }),
+    );
     assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379');
-    assert.equal(membersIn('demo', 'team-a', [member('demo-0-a', { running: false })]), undefined);
+    assert.equal(selectEtcdctlTarget('demo', 'team-a', [member('demo-0-a', { running: false })]), undefined);
   });
 
   it('only members with the same TLS mode as the first one, while TLS is being enabled', () => {
-    const members = found(member('demo-0-a', { tls: true }), member('demo-1-b'));
-    assert.deepEqual(inMember(members, ['get', 'a']), [
+    const members = targetFor(member('demo-0-a', { tls: true }), member('demo-1-b'));
+    assert.deepEqual(memberPodCommand(members, ['get', 'a']), [
       '/usr/local/bin/etcdctl',
       '--endpoints=https://demo-0-a.demo.team-a.svc:2379',
       '--cacert=/etc/etcd/tls/client/ca.crt',
@@ -64,7 +67,7 @@ describe('the etcdctl Pod for a cluster with authentication', () => {
     },
     status: { authEnabled: true },
   } as unknown as EtcdQuorum;
-  const pod = podFor(quorum, found(member('demo-0-a', { tls: true })), 'demo-etcdctl-1');
+  const pod = buildEtcdctlPod(quorum, targetFor(member('demo-0-a', { tls: true })), 'demo-etcdctl-1');
   const [container] = pod.spec?.containers ?? [];
 
   it('reads the password from its Secret, so that it appears in no command line or object', () => {
@@ -76,14 +79,14 @@ describe('the etcdctl Pod for a cluster with authentication', () => {
   it('needs no such Secret if root has no password', () => {
     const byCertificate = { ...quorum, spec: { ...quorum.spec, auth: { enabled: true } } };
     assert.doesNotMatch(
-      JSON.stringify(podFor(byCertificate, found(member('demo-0-a', { tls: true })), 'x')),
+      JSON.stringify(buildEtcdctlPod(byCertificate, targetFor(member('demo-0-a', { tls: true })), 'x')),
       /root-in-use/,
     );
   });
 
   it('allows time for slow authentication, with a timeout that the user can override', () => {
-    const words = inOwnPod(['get', 'a', '--dial-timeout=5s']);
-    assert.deepEqual(words.slice(1), ['--dial-timeout=10s', 'get', 'a', '--dial-timeout=5s']);
+    const command = temporaryPodCommand(['get', 'a', '--dial-timeout=5s']);
+    assert.deepEqual(command.slice(1), ['--dial-timeout=10s', 'get', 'a', '--dial-timeout=5s']);
     assert.ok(!container?.env?.some(({ name }) => name === 'ETCDCTL_DIAL_TIMEOUT'));
   });
 

@@ -12,7 +12,7 @@ import {
   CLIENT_TLS_VOLUME,
   CONTAINER,
   clientURL,
-  inUseName,
+  inUseSecretName,
   snapshotSelector,
   TLS_FILES,
 } from '../../api/names.ts';
@@ -31,7 +31,7 @@ export const isRunning = ({ metadata, status }: Pod): boolean =>
 
 const usesTls = ({ spec }: Pod): boolean => spec?.volumes?.some(({ name }) => name === CLIENT_TLS_VOLUME) === true;
 
-export type Members = {
+export type EtcdctlTarget = {
   /** A running member Pod, preferably a ready one. */
   readonly pod: Pod & { readonly metadata: { readonly name: string } };
   readonly endpoints: string;
@@ -39,18 +39,22 @@ export type Members = {
 };
 
 /** The members that etcdctl connects to. Undefined if none is running. */
-export const membersIn = (cluster: string, namespace: string, pods: readonly Pod[]): Members | undefined => {
+export const selectEtcdctlTarget = (
+  cluster: string,
+  namespace: string,
+  pods: readonly Pod[],
+): EtcdctlTarget | undefined => {
   const running = pods.filter(isRunning);
   const serving = running.filter(isReady);
-  const able = serving.length > 0 ? serving : running;
-  const [pod] = able;
+  const candidates = serving.length > 0 ? serving : running;
+  const [pod] = candidates;
   const name = pod?.metadata?.name;
   if (pod === undefined || name === undefined) return undefined;
   const tls = usesTls(pod);
   return {
     pod: { ...pod, metadata: { ...pod.metadata, name } },
     // While TLS is being enabled only some members use it, but etcdctl has one TLS configuration for all endpoints.
-    endpoints: able
+    endpoints: candidates
       .filter((one) => usesTls(one) === tls)
       .map(({ metadata }) => clientURL(cluster, namespace, metadata?.name ?? '', tls ? 'https' : 'http'))
       .join(','),
@@ -59,7 +63,7 @@ export const membersIn = (cluster: string, namespace: string, pods: readonly Pod
 };
 
 /** The command to run in a member Pod, whose server certificate is also valid for client authentication. */
-export const inMember = ({ endpoints, tls }: Members, args: readonly string[]): string[] => [
+export const memberPodCommand = ({ endpoints, tls }: EtcdctlTarget, args: readonly string[]): string[] => [
   ETCDCTL_PATH,
   `--endpoints=${endpoints}`,
   ...(tls
@@ -71,28 +75,28 @@ export const inMember = ({ endpoints, tls }: Members, args: readonly string[]): 
 ];
 
 /**
- * The command to run in a Pod from {@link podFor}, whose environment holds the connection settings. Dialling includes
+ * The command to run in a Pod from {@link buildEtcdctlPod}, whose environment holds the connection settings. Dialling includes
  * authentication, which on a busy node exceeds etcdctl's default of two seconds. The timeout is a flag rather than a
  * variable because etcdctl fails if a variable is set and the user also passes the flag.
  */
-export const inOwnPod = (args: readonly string[]): string[] => [ETCDCTL_PATH, '--dial-timeout=10s', ...args];
+export const temporaryPodCommand = (args: readonly string[]): string[] => [ETCDCTL_PATH, '--dial-timeout=10s', ...args];
 
 const TLS_MOUNT = '/etc/etcdctl';
 /** Limits how long a Pod with the password keeps running if the plugin is killed before deleting it. */
 const MAX_SECONDS = 4 * 3_600;
 
-const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
+const tlsVolume = (cluster: string, hasCertificate: boolean): Volume => ({
   name: 'tls',
   projected: {
     defaultMode: 0o440,
     sources: [
       // Mount only the CA, because the Secret also holds the members' private key.
-      { secret: { name: inUseName(cluster, 'server'), items: [{ key: TLS_FILES.ca, path: TLS_FILES.ca }] } },
+      { secret: { name: inUseSecretName(cluster, 'server'), items: [{ key: TLS_FILES.ca, path: TLS_FILES.ca }] } },
       ...(hasCertificate
         ? [
             {
               secret: {
-                name: inUseName(cluster, 'operator-client'),
+                name: inUseSecretName(cluster, 'operator-client'),
                 items: [TLS_FILES.cert, TLS_FILES.key].map((key) => ({ key, path: key })),
               },
             },
@@ -108,7 +112,7 @@ const hasRootPassword = ({ spec, status }: EtcdQuorum): boolean =>
 
 const environment = (
   cluster: string,
-  { endpoints, tls }: Members,
+  { endpoints, tls }: EtcdctlTarget,
   hasCertificate: boolean,
   hasPassword: boolean,
 ): EnvVar[] => [
@@ -125,13 +129,13 @@ const environment = (
         { name: 'ETCDCTL_USER', value: 'root' },
         {
           name: 'ETCDCTL_PASSWORD',
-          valueFrom: { secretKeyRef: { name: inUseName(cluster, 'root'), key: 'password' } },
+          valueFrom: { secretKeyRef: { name: inUseSecretName(cluster, 'root'), key: 'password' } },
         },
       ]
     : []),
 ];
 
-const containerFor = (of: Members, env: EnvVar[], image: string): Container => ({
+const buildContainer = (target: EtcdctlTarget, env: EnvVar[], image: string): Container => ({
   name: ETCDCTL,
   image,
   imagePullPolicy: 'IfNotPresent',
@@ -144,22 +148,22 @@ const containerFor = (of: Members, env: EnvVar[], image: string): Container => (
     capabilities: { drop: ['ALL'] },
     readOnlyRootFilesystem: true,
   },
-  ...(of.tls ? { volumeMounts: [{ name: 'tls', mountPath: TLS_MOUNT, readOnly: true }] } : {}),
+  ...(target.tls ? { volumeMounts: [{ name: 'tls', mountPath: TLS_MOUNT, readOnly: true }] } : {}),
 });
 
 /** A Pod whose environment configures etcdctl. It runs on a member's node, which already has the image. */
-export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
+export const buildEtcdctlPod = (quorum: EtcdQuorum, target: EtcdctlTarget, name: string): Pod => {
   const cluster = quorum.metadata.name ?? '';
-  const hasCertificate = of.tls && quorum.spec.tls?.client?.operatorClientSecretName !== undefined;
+  const hasCertificate = target.tls && quorum.spec.tls?.client?.operatorClientSecretName !== undefined;
   const {
     nodeName,
     securityContext,
     tolerations,
     imagePullSecrets,
     containers = [],
-  }: Partial<PodSpec> = of.pod.spec ?? {};
+  }: Partial<PodSpec> = target.pod.spec ?? {};
   const image = containers.find((one) => one.name === CONTAINER)?.image ?? '';
-  const env = environment(cluster, of, hasCertificate, hasRootPassword(quorum));
+  const env = environment(cluster, target, hasCertificate, hasRootPassword(quorum));
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -177,8 +181,8 @@ export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       ...present({ nodeName, securityContext, tolerations, imagePullSecrets }),
-      containers: [containerFor(of, env, image)],
-      ...(of.tls ? { volumes: [certificates(cluster, hasCertificate)] } : {}),
+      containers: [buildContainer(target, env, image)],
+      ...(target.tls ? { volumes: [tlsVolume(cluster, hasCertificate)] } : {}),
     },
   };
 };

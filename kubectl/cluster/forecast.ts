@@ -39,7 +39,7 @@ export type SimulatedStep = {
 };
 
 /** The steps that temporarily stop a member. */
-export const INTERRUPTING: readonly SimulatedStep['do'][] = ['RestartMember', 'ReplaceMember'];
+export const DISRUPTIVE_STEPS: readonly SimulatedStep['do'][] = ['RestartMember', 'ReplaceMember'];
 
 export type SimulatedObject = {
   readonly change: 'Created' | 'Changed' | 'Deleted';
@@ -78,7 +78,7 @@ export type ClusterForecast = Simulated & {
   readonly notShown: readonly NotShown[];
 };
 
-export const FORECAST_CODES: Readonly<Record<ClusterForecast['outcome'], ExitCode>> = {
+export const FORECAST_EXIT_CODES: Readonly<Record<ClusterForecast['outcome'], ExitCode>> = {
   Nothing: 0,
   Changes: 0,
   New: 0,

@@ -51,10 +51,10 @@ export type Condition = {
 /** Conditions by their type. */
 export type Conditions = ReadonlyMap<ConditionType<'EtcdCluster' | 'EtcdQuorum'>, Condition>;
 
-const ifSaid = (condition: Condition | undefined): Cause | undefined =>
+const optionalCause = (condition: Condition | undefined): Cause | undefined =>
   condition === undefined ? undefined : causeOf(condition);
 
-export type Judgement = {
+export type ClusterHealth = {
   readonly state: State;
   /** Whether the cluster serves clients. Undefined if unknown. */
   readonly serving: boolean | undefined;
@@ -73,11 +73,11 @@ export const causeOf = (condition: Condition): Cause => ({
  * Whether the operator has yet to observe the latest generation. Until it does, the conditions describe the previous
  * spec, and a change that has not started would look complete.
  */
-const isEdited = (etcdCluster: EtcdCluster | undefined): boolean =>
+const hasUnobservedEdit = (etcdCluster: EtcdCluster | undefined): boolean =>
   etcdCluster?.status?.observedGeneration !== undefined &&
   etcdCluster.status.observedGeneration !== etcdCluster.metadata.generation;
 
-const EDITED = {
+const SPEC_CHANGED = {
   type: 'Progressing',
   status: 'True',
   reason: 'SpecChanged' satisfies Reason,
@@ -89,7 +89,7 @@ const EDITED = {
  * lags by minutes while Crossplane's circuit breaker is open. Only the EtcdCluster has the functions' conditions,
  * including whether an edit was rejected.
  */
-export const conditionsOf = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
+export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
   // The EtcdCluster's Ready condition comes from Crossplane, which only counts ready objects.
   const copied = (etcdCluster?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
   const own = (quorum?.status?.conditions ?? [])
@@ -100,25 +100,27 @@ export const conditionsOf = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQ
   if (refusal !== undefined && all.get('Stalled')?.status !== 'True') {
     all.set('Stalled', { ...refusal, type: 'Stalled', status: 'True' });
   }
-  if (isEdited(etcdCluster) && all.get('Progressing')?.status !== 'True') all.set('Progressing', EDITED);
+  if (hasUnobservedEdit(etcdCluster) && all.get('Progressing')?.status !== 'True') all.set('Progressing', SPEC_CHANGED);
   return all as Conditions;
 };
 
 /** Reasons for which a condition is temporarily False although nothing is wrong. */
-const EARLY = new Set<string>(['BackupPending', 'CaChanging'] satisfies Reason[]);
+const TRANSIENT_REASONS = new Set<string>(['BackupPending', 'CaChanging'] satisfies Reason[]);
 
 /**
  * Conditions unrelated to members that need attention soon when False. Crossplane sets `Synced` to False when it cannot
  * reconcile the EtcdCluster.
  */
-const MUST_HOLD = ['Synced', 'CertificatesValid', 'BackupHealthy'] as const;
+const AUXILIARY_CONDITIONS = ['Synced', 'CertificatesValid', 'BackupHealthy'] as const;
 
-const neglected = (conditions: Conditions): Condition | undefined =>
-  MUST_HOLD.map((type) => conditions.get(type)).find((one) => one?.status === 'False' && !EARLY.has(one.reason));
+const findFailedAuxiliary = (conditions: Conditions): Condition | undefined =>
+  AUXILIARY_CONDITIONS.map((type) => conditions.get(type)).find(
+    (one) => one?.status === 'False' && !TRANSIENT_REASONS.has(one.reason),
+  );
 
 const NUMBERS = ['none', 'one', 'two', 'three', 'four'] as const;
 
-export type Facts = {
+export type HealthInput = {
   readonly name: string;
   readonly etcdCluster: EtcdCluster | undefined;
   readonly quorum: EtcdQuorum | undefined;
@@ -129,10 +131,10 @@ export type Facts = {
   readonly unreported: readonly Cause[];
 };
 
-type Count = { readonly serving: number; readonly voters: number; readonly majority: number };
+type VoterCount = { readonly serving: number; readonly voters: number; readonly majority: number };
 
 /** Undefined if the voters are unknown. */
-const countOf = ({ quorum, unreported }: Facts): Count | undefined => {
+const countVoters = ({ quorum, unreported }: HealthInput): VoterCount | undefined => {
   const { voters, readyMembers } = quorum?.status ?? {};
   if (voters === undefined || readyMembers === undefined) return undefined;
   const serving = Math.max(Math.min(readyMembers, voters.length) - unreported.length, 0);
@@ -140,19 +142,19 @@ const countOf = ({ quorum, unreported }: Facts): Count | undefined => {
 };
 
 /** How many more voters can fail before writes stop. Undefined if the voters are unknown. */
-export const mayFail = (facts: Facts): number | undefined => {
-  const count = countOf(facts);
+export const mayFail = (input: HealthInput): number | undefined => {
+  const count = countVoters(input);
   return count === undefined ? undefined : Math.max(count.serving - count.majority, 0);
 };
 
-const spare = (facts: Facts): string => {
-  const count = mayFail(facts);
+const faultToleranceText = (input: HealthInput): string => {
+  const count = mayFail(input);
   return count === undefined ? '' : `, ${NUMBERS[count] ?? count} can fail without losing quorum`;
 };
 
 const UNKNOWN = 'may or may not be serving clients: the operator has not reported its availability';
 
-const SILENT: Cause = {
+const NOT_REPORTED: Cause = {
   reason: 'NotReported' satisfies Reason,
   message:
     'the EtcdCluster has no conditions. Unless it was created seconds ago, Crossplane or the operator is not working',
@@ -161,7 +163,7 @@ const SILENT: Cause = {
 const isRecovering = (quorum: EtcdQuorum | undefined): boolean => quorum?.status?.operation?.kind === 'RecoverQuorum';
 
 /** Explains why a cluster is not serving, without assuming that the reader knows the reasons. */
-const notServing = ({ quorum, etcdCluster }: Facts): string => {
+const describeOutage = ({ quorum, etcdCluster }: HealthInput): string => {
   const { phase } = quorum?.status ?? etcdCluster?.status ?? {};
   if (isRecovering(quorum)) return 'is not serving clients: it is recovering from quorum loss';
   switch (phase) {
@@ -176,39 +178,39 @@ const notServing = ({ quorum, etcdCluster }: Facts): string => {
   }
 };
 
-const serves = (facts: Facts): string => {
-  const { quorum, etcdCluster, unreported } = facts;
+const describeServing = (input: HealthInput): string => {
+  const { quorum, etcdCluster, unreported } = input;
   const [serving, wanted] = (quorum?.status?.members ?? etcdCluster?.status?.members ?? '').split('/');
   const isFull = (quorum?.status ?? etcdCluster?.status)?.conditions?.some(
     ({ reason }) => reason === ('SpaceExhausted' satisfies Reason),
   );
-  const does = isFull === true ? 'is serving reads but rejecting writes' : 'is serving clients';
-  const count = countOf(facts);
+  const activity = isFull === true ? 'is serving reads but rejecting writes' : 'is serving clients';
+  const count = countVoters(input);
   // Count voters while scaling up, because "2 of 4 members" would look like a quorum loss.
   const isGrowing = count !== undefined && count.voters < Number(wanted);
   if (isGrowing && (count.serving < count.voters || count.serving * 2 <= Number(wanted))) {
-    return `${does}: ${count.serving} of ${count.voters} voters${spare(facts)}. The spec requests ${wanted}`;
+    return `${activity}: ${count.serving} of ${count.voters} voters${faultToleranceText(input)}. The spec requests ${wanted}`;
   }
   return wanted === undefined
-    ? does
-    : `${does}: ${Number(serving) - unreported.length} of ${wanted} members${spare(facts)}`;
+    ? activity
+    : `${activity}: ${Number(serving) - unreported.length} of ${wanted} members${faultToleranceText(input)}`;
 };
 
-type Verdict = { readonly state: State; readonly says: string; readonly cause?: Cause | undefined };
+type Assessment = { readonly state: State; readonly summary: string; readonly cause?: Cause | undefined };
 
 /** The state of a cluster that serves clients. */
-const whileServing = (facts: Facts, conditions: Conditions): Verdict => {
-  const says = serves(facts);
+const assessServing = (input: HealthInput, conditions: Conditions): Assessment => {
+  const summary = describeServing(input);
   const progressing = conditions.get('Progressing');
   const late = progressing?.reason === 'DeadlineExceeded' ? progressing : undefined;
   const degraded = conditions.get('Degraded');
-  const cause = degraded?.status === 'True' ? degraded : (late ?? neglected(conditions));
-  if (cause !== undefined) return { state: 'Degraded', says, cause: causeOf(cause) };
-  const [unreported] = facts.unreported;
-  if (unreported !== undefined) return { state: 'Degraded', says, cause: unreported };
+  const cause = degraded?.status === 'True' ? degraded : (late ?? findFailedAuxiliary(conditions));
+  if (cause !== undefined) return { state: 'Degraded', summary, cause: causeOf(cause) };
+  const [unreported] = input.unreported;
+  if (unreported !== undefined) return { state: 'Degraded', summary, cause: unreported };
   return progressing?.status === 'True'
-    ? { state: 'Changing', says, cause: causeOf(progressing) }
-    : { state: 'Healthy', says };
+    ? { state: 'Changing', summary, cause: causeOf(progressing) }
+    : { state: 'Healthy', summary };
 };
 
 /**
@@ -216,7 +218,7 @@ const whileServing = (facts: Facts, conditions: Conditions): Verdict => {
  * by one. That case is detected from the planner's deletion rule or, once the EtcdQuorum is gone, from Crossplane's
  * error.
  */
-const isDeleted = ({ etcdCluster, quorum }: Facts, conditions: Conditions): boolean =>
+const isDeleted = ({ etcdCluster, quorum }: HealthInput, conditions: Conditions): boolean =>
   etcdCluster?.metadata.deletionTimestamp !== undefined ||
   quorum?.status?.decision?.rule === 'deleteCluster' ||
   conditions.get('Available')?.reason === ('Deleting' satisfies Reason) ||
@@ -226,46 +228,46 @@ const isDeleted = ({ etcdCluster, quorum }: Facts, conditions: Conditions): bool
  * During quorum loss, `Stalled` may describe a single member whose problem would be repaired automatically if there
  * were quorum. `Available` describes the quorum loss and the recovery options, so it is preferred.
  */
-const whyStalled = ({ etcdCluster, quorum }: Facts, conditions: Conditions, stalled: Condition): Cause => {
+const stalledCause = ({ etcdCluster, quorum }: HealthInput, conditions: Conditions, stalled: Condition): Cause => {
   const available = conditions.get('Available');
   const isLost = (quorum?.status ?? etcdCluster?.status)?.phase === 'QuorumLost' && available?.status === 'False';
   return causeOf(isLost && available.message !== stalled.message ? available : stalled);
 };
 
-const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefined): Verdict => {
-  const { etcdCluster, quorum } = facts;
+const assess = (input: HealthInput, conditions: Conditions, serving: boolean | undefined): Assessment => {
+  const { etcdCluster, quorum } = input;
   const stalled = conditions.get('Stalled');
   const progressing = conditions.get('Progressing');
   const available = conditions.get('Available');
-  if (isDeleted(facts, conditions)) return { state: 'Deleting', says: 'is being deleted' };
+  if (isDeleted(input, conditions)) return { state: 'Deleting', summary: 'is being deleted' };
   if (stalled?.status === 'True') {
-    const cause = whyStalled(facts, conditions, stalled);
+    const cause = stalledCause(input, conditions, stalled);
     // During a recovery, Stalled may still report an earlier member failure, which needs no action.
-    const isAtWork = isRecovering(quorum) && cause.reason !== stalled.reason;
-    const now = serving === undefined ? UNKNOWN : serving ? serves(facts) : notServing(facts);
+    const isBeingRecovered = isRecovering(quorum) && cause.reason !== stalled.reason;
+    const now = serving === undefined ? UNKNOWN : serving ? describeServing(input) : describeOutage(input);
     return {
       // Scripts must detect an outage even if the cluster also needs manual action.
       state: serving === false ? 'NotServing' : 'NeedsAction',
-      says: isAtWork ? now : `needs your action. It ${now}`,
+      summary: isBeingRecovered ? now : `needs your action. It ${now}`,
       cause,
     };
   }
   if ((quorum?.status ?? etcdCluster?.status)?.phase === 'Paused' && progressing?.status !== 'True') {
     const kept = (quorum?.status ?? etcdCluster?.status)?.clusterID === undefined ? '' : '. Its data is retained';
-    return { state: 'Paused', says: `is paused: replicas is 0, so no members are running${kept}` };
+    return { state: 'Paused', summary: `is paused: replicas is 0, so no members are running${kept}` };
   }
-  if (serving === true) return whileServing(facts, conditions);
+  if (serving === true) return assessServing(input, conditions);
   if (serving === undefined) {
     const synced = conditions.get('Synced');
-    const cause = ifSaid(synced?.status === 'False' ? synced : available) ?? SILENT;
-    return { state: 'Unknown', says: UNKNOWN, cause };
+    const cause = optionalCause(synced?.status === 'False' ? synced : available) ?? NOT_REPORTED;
+    return { state: 'Unknown', summary: UNKNOWN, cause };
   }
-  const edited = progressing?.reason === EDITED.reason ? progressing : undefined;
+  const edited = progressing?.reason === SPEC_CHANGED.reason ? progressing : undefined;
   // Ready reports what is missing, whereas Available only reports that there is no quorum.
   return {
     state: 'NotServing',
-    says: notServing(facts),
-    cause: ifSaid(edited ?? conditions.get('Ready') ?? available),
+    summary: describeOutage(input),
+    cause: optionalCause(edited ?? conditions.get('Ready') ?? available),
   };
 };
 
@@ -273,29 +275,29 @@ const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefi
  * The status reports the cluster as serving, but too few Pods are ready for quorum, so the state is unknown until the
  * next update.
  */
-const outdated = (facts: Facts): Verdict | undefined => {
-  const count = countOf(facts);
-  const [cause] = facts.unreported;
+const assessStaleStatus = (input: HealthInput): Assessment | undefined => {
+  const count = countVoters(input);
+  const [cause] = input.unreported;
   return cause === undefined || count === undefined || count.serving >= count.majority
     ? undefined
     : {
         state: 'Unknown',
-        says: `may have lost quorum: ${count.serving} of ${count.voters} members are ready, and the operator has not reported that yet`,
+        summary: `may have lost quorum: ${count.serving} of ${count.voters} members are ready, and the operator has not reported that yet`,
         cause,
       };
 };
 
-export const judge = (facts: Facts): Judgement => {
-  const conditions = conditionsOf(facts.etcdCluster, facts.quorum);
+export const evaluateHealth = (input: HealthInput): ClusterHealth => {
+  const conditions = mergeConditions(input.etcdCluster, input.quorum);
   const available = conditions.get('Available')?.status;
-  const doubt = available === 'True' ? outdated(facts) : undefined;
+  const stale = available === 'True' ? assessStaleStatus(input) : undefined;
   const serving =
-    doubt === undefined && available !== undefined && available !== 'Unknown' ? available === 'True' : undefined;
-  const { state, says, cause } = doubt ?? verdict(facts, conditions, serving);
+    stale === undefined && available !== undefined && available !== 'Unknown' ? available === 'True' : undefined;
+  const { state, summary, cause } = stale ?? assess(input, conditions, serving);
   return {
     state,
     serving,
-    sentence: `${facts.name} ${says}.`,
+    sentence: `${input.name} ${summary}.`,
     ...present({ waitsFor: cause }),
   };
 };

@@ -41,10 +41,10 @@ describe('an operator message', () => {
   });
 
   it('loses no text for the messages in the scenario files', async () => {
-    const folder = join(import.meta.dirname, '../../test/scenarios');
-    let consents = 0;
+    const directory = join(import.meta.dirname, '../../test/scenarios');
+    let optionCount = 0;
     for (const file of ['quorum-lost', 'recovery', 'recovery-from-snapshot', 'memory']) {
-      const text = await readFile(join(folder, `${file}.txt`), 'utf8');
+      const text = await readFile(join(directory, `${file}.txt`), 'utf8');
       for (const [, message = ''] of text.matchAll(/^ {2}Available=\w+ \w+: (.*)$/gm)) {
         const read = splitMessage(message);
         const offered = message.match(/recovery: \{/g)?.length ?? 0;
@@ -53,9 +53,9 @@ describe('an operator message', () => {
         const letters = (one: string): number => one.replaceAll(/[;. ]/g, '').length;
         const kept = [...read.facts, ...read.recoveries.map(({ description, spec }) => description + spec)].join('');
         assert.equal(letters(kept), letters(message), message);
-        consents += offered;
+        optionCount += offered;
       }
     }
-    assert.ok(consents > 3, `${consents} recovery options were parsed`);
+    assert.ok(optionCount > 3, `${optionCount} recovery options were parsed`);
   });
 });

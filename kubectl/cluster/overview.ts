@@ -2,11 +2,11 @@
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
 import type { DeletedCluster } from './deleted.ts';
-import { type Judgement, judge, severity } from './health.ts';
+import { type ClusterHealth, evaluateHealth, severity } from './health.ts';
 import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';
 import { OUTPUT_VERSION } from './status.ts';
 
-export type ClusterOverview = Omit<Judgement, 'serving'> & {
+export type ClusterOverview = Omit<ClusterHealth, 'serving'> & {
   readonly name: string;
   readonly namespace: string;
   readonly serving?: boolean;
@@ -29,8 +29,8 @@ export type ClusterStatusList = {
 };
 
 /** Lists all clusters, worst first. */
-export const overviewOf = (
-  claims: readonly EtcdCluster[],
+export const buildOverview = (
+  etcdClusters: readonly EtcdCluster[],
   now: number,
   namespace: string | undefined,
   deleted: Read<readonly DeletedCluster[]> = known([]),
@@ -41,15 +41,15 @@ export const overviewOf = (
   at: new Date(now).toISOString(),
   ...(ifKnown(deleted)?.length === 0 ? {} : present({ deleted: ifKnown(deleted) })),
   ...(deleted.known ? {} : { notShown: missingIn([deleted]) }),
-  items: claims
+  items: etcdClusters
     .map((etcdCluster) => {
       const name = etcdCluster.metadata.name ?? '';
-      const { serving, ...judgement } = judge({ name, etcdCluster, quorum: undefined, unreported: [] });
+      const { serving, ...health } = evaluateHealth({ name, etcdCluster, quorum: undefined, unreported: [] });
       const { members, version, phase } = etcdCluster.status ?? {};
       const item = {
         name,
         namespace: etcdCluster.metadata.namespace ?? '',
-        ...judgement,
+        ...health,
         ...present({ serving, members, version }),
       };
       return { item, rank: severity(item, phase) };

@@ -6,7 +6,7 @@ import type { Cause } from './health.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 /** How long a failed restore is reported, in case the user believes that it succeeded. */
-const FAILURE_IS_NEWS_MS = 3_600_000;
+const FAILURE_VISIBLE_MS = 3_600_000;
 
 export type RestoreRemark = {
   readonly remark: Cause;
@@ -22,7 +22,7 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
       spec,
       status: { phase = 'Pending', completionTime, conditions = [] } = {},
     }) => {
-      const told = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
+      const buildRemark = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
         {
           remark: {
             reason,
@@ -34,13 +34,13 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
       ];
       if (phase === 'Pending' || phase === 'Verifying') {
         const purpose = `decide this first: a restore was requested ${ago(now, creationTimestamp) ?? 'earlier'} and will discard all writes made since its snapshot. It proceeds as soon as nothing blocks it, including after any repair. If it is intended, let it run. If you are unsure, cancel it now, which keeps the current data; it can be requested again`;
-        return told('Restoring', 'will replace all data. Current state', purpose, `delete etcdrestore ${name}`);
+        return buildRemark('Restoring', 'will replace all data. Current state', purpose, `delete etcdrestore ${name}`);
       }
       const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
       const purpose =
         'the restore has failed and is not retried. If you still need it, choose its snapshot again once all members are serving';
-      return phase === 'Failed' && now - endedAt < FAILURE_IS_NEWS_MS
-        ? told('RestoreFailed', 'has failed', purpose, `etcd restore ${spec.clusterRef.name}`)
+      return phase === 'Failed' && now - endedAt < FAILURE_VISIBLE_MS
+        ? buildRemark('RestoreFailed', 'has failed', purpose, `etcd restore ${spec.clusterRef.name}`)
         : [];
     },
   );

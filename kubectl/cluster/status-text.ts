@@ -4,17 +4,17 @@ import type { Reason } from '../../api/reasons.ts';
 import {
   ago,
   type Cell,
+  colourize,
   labelled,
   type Page,
-  paint,
   sections,
   since,
   type Tone,
   table,
-  withDistances,
+  withRelativeTimes,
   wrap,
 } from '../util/terminal.ts';
-import { untilWords } from './deleted.ts';
+import { formatRetention } from './deleted.ts';
 import type { Cause, State } from './health.ts';
 import { splitMessage } from './message.ts';
 import type { NotShown } from './observed.ts';
@@ -32,7 +32,7 @@ export const TONES: Readonly<Record<State, Tone>> = {
   NotServing: 'bad',
 };
 
-export const WORDS: Readonly<Record<State, string>> = {
+export const STATE_LABELS: Readonly<Record<State, string>> = {
   Healthy: 'healthy',
   Paused: 'paused',
   Deleting: 'deleting',
@@ -44,13 +44,13 @@ export const WORDS: Readonly<Record<State, string>> = {
 };
 
 /** Formats a cause as one sentence. */
-export const inFull = (now: number, { reason, message, since: time }: Cause, where = ''): string =>
-  `${reason}${forHowLong(now, time)}${where}: ${withDistances(now, message)}`;
+export const formatCause = (now: number, { reason, message, since: time }: Cause, where = ''): string =>
+  `${reason}${formatAgeSuffix(now, time)}${where}: ${withRelativeTimes(now, message)}`;
 
-export const forHowLong = (now: number, time: string | undefined): string =>
+export const formatAgeSuffix = (now: number, time: string | undefined): string =>
   time === undefined || now - Date.parse(time) < 1_000 ? '' : `, for ${since(now, time)}`;
 
-const inFuture = (now: number, time: string): string => {
+const formatExpiry = (now: number, time: string): string => {
   const left = since(Date.parse(time), new Date(now).toISOString());
   return Date.parse(time) <= now ? `expired ${since(now, time)} ago` : `expires in ${left}`;
 };
@@ -62,15 +62,15 @@ export const notShownText = (page: Page, notShown: readonly NotShown[]): string[
 };
 
 /** The recorded phase lags: it is updated only once a new member serves, and shortly after a member stops. */
-export const wordOf = ({ phase, pod }: MemberStatus): string => {
+export const memberStateLabel = ({ phase, pod }: MemberStatus): string => {
   if (phase === 'Voter') return 'not serving';
   return phase === 'Pending' && pod !== undefined ? 'starting' : phase.toLowerCase();
 };
 
-const stateOf = (member: MemberStatus): Cell =>
+const memberStateCell = (member: MemberStatus): Cell =>
   member.serving
     ? { text: 'serving', tone: member.problem === undefined ? 'good' : 'warn' }
-    : { text: wordOf(member), tone: member.problem === undefined ? 'warn' : 'bad' };
+    : { text: memberStateLabel(member), tone: member.problem === undefined ? 'warn' : 'bad' };
 
 const membersText = (page: Page, { members }: ClusterStatus): string[] => {
   if (members === undefined || members.length === 0) return [];
@@ -78,7 +78,7 @@ const membersText = (page: Page, { members }: ClusterStatus): string[] => {
     member.name,
     member.role === 'None' ? '-' : member.role.toLowerCase(),
     member.node ?? '-',
-    stateOf(member),
+    memberStateCell(member),
     member.version ?? '-',
     member.problem === undefined ? '' : { text: member.problem.reason, tone: 'bad' },
   ]);
@@ -87,19 +87,21 @@ const membersText = (page: Page, { members }: ClusterStatus): string[] => {
 
 /** The members' problems in full, except those already printed under the summary. */
 const problemsText = (page: Page, status: ClusterStatus, now: number): string[] => {
-  const said = status.waitsFor?.message ?? '';
+  const shownMessage = status.waitsFor?.message ?? '';
   return (status.members ?? []).flatMap(({ name, problem }) =>
-    problem === undefined || said.includes(problem.message) ? [] : labelled(page, name, [inFull(now, problem)]),
+    problem === undefined || shownMessage.includes(problem.message)
+      ? []
+      : labelled(page, name, [formatCause(now, problem)]),
   );
 };
 
 /** Such as `AddMember demo-2 (joining), for 4 s`. */
-export const changeWords = ({ kind, target, step, since: begun }: Change, now: number): string =>
+export const formatChange = ({ kind, target, step, since: begun }: Change, now: number): string =>
   [kind, ...(target === undefined ? [] : [target]), ...(step === undefined ? [] : [`(${step})`])].join(' ') +
-  forHowLong(now, begun);
+  formatAgeSuffix(now, begun);
 
 const changeText = (page: Page, { change }: ClusterStatus, now: number): string[] =>
-  change === undefined ? [] : labelled(page, 'Change', [changeWords(change, now)]);
+  change === undefined ? [] : labelled(page, 'Change', [formatChange(change, now)]);
 
 const backupText = (page: Page, { backup, waitsFor }: ClusterStatus, now: number): string[] => {
   if (backup === undefined) return [];
@@ -110,10 +112,10 @@ const backupText = (page: Page, { backup, waitsFor }: ClusterStatus, now: number
   const name = lastSnapshot === undefined ? '' : ` (${lastSnapshot})`;
   const proof =
     taken === undefined ? '' : proven === undefined ? ', no restore test' : `, restore test passed ${proven}`;
-  const isSaid = problem === undefined || problem.message === waitsFor?.message;
+  const isAlreadyShown = problem === undefined || problem.message === waitsFor?.message;
   return [
     ...labelled(page, 'Backup', [`${last}${name}${proof}`], taken === undefined ? 'warn' : undefined),
-    ...(isSaid ? [] : labelled(page, '', [inFull(now, problem)], 'bad')),
+    ...(isAlreadyShown ? [] : labelled(page, '', [formatCause(now, problem)], 'bad')),
   ];
 };
 
@@ -121,32 +123,34 @@ const certificatesText = (page: Page, { certificates, waitsFor }: ClusterStatus,
   if (certificates === undefined) return [];
   const { expireAt, problem } = certificates;
   return [
-    ...(expireAt === undefined ? [] : labelled(page, 'TLS', [`the earliest certificate ${inFuture(now, expireAt)}`])),
+    ...(expireAt === undefined
+      ? []
+      : labelled(page, 'TLS', [`the earliest certificate ${formatExpiry(now, expireAt)}`])),
     ...(problem === undefined || problem.message === waitsFor?.message
       ? []
-      : labelled(page, expireAt === undefined ? 'TLS' : '', [inFull(now, problem)], 'bad')),
+      : labelled(page, expireAt === undefined ? 'TLS' : '', [formatCause(now, problem)], 'bad')),
   ];
 };
 
 const policiesText = (page: Page, { policies }: ClusterStatus, now: number): string[] => {
   if (policies === undefined) return [];
   const { matched, problem } = policies;
-  if (problem !== undefined) return labelled(page, 'Policies', [inFull(now, problem)], 'warn');
+  if (problem !== undefined) return labelled(page, 'Policies', [formatCause(now, problem)], 'warn');
   return matched.length === 0 ? [] : labelled(page, 'Policies', [`compliant with ${matched.join(', ')}`]);
 };
 
 export const headText = (page: Page, { sentence, state }: Pick<ClusterStatus, 'sentence' | 'state'>): string[] =>
-  wrap(sentence, page.width).map((line) => paint(page, TONES[state], line));
+  wrap(sentence, page.width).map((line) => colourize(page, TONES[state], line));
 
 /**
  * What the cluster is waiting for. Recovery options are omitted because `explain` prints them separately, with a
  * warning.
  */
-export const becauseText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'waitsFor' | 'at'>): string[] => {
+export const reasonText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'waitsFor' | 'at'>): string[] => {
   if (waitsFor === undefined) return [];
   const now = Date.parse(at);
-  const facts = splitMessage(waitsFor.message).facts.map((fact) => withDistances(now, fact));
-  return labelled(page, 'Reason', [`${waitsFor.reason}${forHowLong(now, waitsFor.since)}`, ...facts]);
+  const facts = splitMessage(waitsFor.message).facts.map((fact) => withRelativeTimes(now, fact));
+  return labelled(page, 'Reason', [`${waitsFor.reason}${formatAgeSuffix(now, waitsFor.since)}`, ...facts]);
 };
 
 export const remarksText = (page: Page, remarks: readonly Cause[]): string[] =>
@@ -161,10 +165,10 @@ const versionText = ({ version, wantedVersion, clusterID }: ClusterStatus): stri
 export const statusText = (page: Page, status: ClusterStatus, explain: string): string => {
   const now = Date.parse(status.at);
   const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
-  const isFine = (status.state === 'Healthy' || status.state === 'Paused') && !losesData;
+  const needsNoAction = (status.state === 'Healthy' || status.state === 'Paused') && !losesData;
   return sections(
     headText(page, status),
-    becauseText(page, status),
+    reasonText(page, status),
     membersText(page, status),
     [
       ...problemsText(page, status, now),
@@ -176,12 +180,12 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...remarksText(page, status.remarks),
     ],
     notShownText(page, status.notShown),
-    isFine ? [] : [`What you can do: ${explain}`],
+    needsNoAction ? [] : [`What you can do: ${explain}`],
   );
 };
 
 /** Omits the recovery options, which need the warnings that `explain` prints. */
-export const becauseOf = ({ waitsFor }: ClusterOverview): string =>
+export const reasonSummary = ({ waitsFor }: ClusterOverview): string =>
   waitsFor === undefined ? '' : `${waitsFor.reason}: ${splitMessage(waitsFor.message).facts.join('; ')}`;
 
 /** Lists deleted clusters with retained volumes, in case the user is looking for one of them. */
@@ -192,7 +196,7 @@ const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =
         '',
         'Deleted, with retained volumes. To resume one, apply the same EtcdCluster again:',
         ...deleted.map(
-          (one) => `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${untilWords(one)}`,
+          (one) => `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${formatRetention(one)}`,
         ),
       ];
 
@@ -210,10 +214,10 @@ const clustersText = (page: Page, list: ClusterStatusList): string => {
   const rows = items.map((one): Cell[] => [
     ...(isAll ? [one.namespace] : []),
     one.name,
-    { text: WORDS[one.state], tone: TONES[one.state] },
+    { text: STATE_LABELS[one.state], tone: TONES[one.state] },
     one.members ?? '-',
     one.version ?? '-',
-    becauseOf(one),
+    reasonSummary(one),
   ]);
   const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'REASON'];
   return table(page, head, rows).join('\n');

@@ -11,8 +11,8 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { PHASES } from '../../runtime/core/plan.ts';
 import type { EXIT_CODES } from './health.ts';
 import { known, type ObservedCluster, type Read } from './observed.ts';
-import { overviewOf } from './overview.ts';
-import { statusOf } from './status.ts';
+import { buildOverview } from './overview.ts';
+import { buildStatus } from './status.ts';
 import { overviewText, statusText } from './status-text.ts';
 
 const golden = join(import.meta.dirname, '../../test/golden');
@@ -24,10 +24,10 @@ const documents = async (path: string): Promise<Found[]> =>
   parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((one) => one.toJS() as Found);
 
 /** Loads the objects of a golden case, with the EtcdCluster status that Crossplane rendered for it. */
-const seenIn = async (folder: string): Promise<ObservedCluster> => {
-  const observed = await documents(`${folder}/observed.yaml`);
-  const [etcdCluster] = await documents(`${folder}/claim.yaml`);
-  const rendered = (await documents(`${folder}/expected.yaml`)).find(({ kind }) => kind === 'EtcdCluster');
+const loadGoldenCase = async (directory: string): Promise<ObservedCluster> => {
+  const observed = await documents(`${directory}/observed.yaml`);
+  const [etcdCluster] = await documents(`${directory}/claim.yaml`);
+  const rendered = (await documents(`${directory}/expected.yaml`)).find(({ kind }) => kind === 'EtcdCluster');
   const status = (rendered as EtcdCluster | undefined)?.status;
   return {
     name: 'demo',
@@ -36,13 +36,13 @@ const seenIn = async (folder: string): Promise<ObservedCluster> => {
     etcdCluster: known({ ...(etcdCluster as unknown as EtcdCluster), ...(status === undefined ? {} : { status }) }),
     quorum: known(observed.find(({ kind }) => kind === 'EtcdQuorum') as unknown as EtcdQuorum),
     members: known(observed.filter(({ kind }) => kind === 'EtcdMember') as unknown as EtcdMember[]),
-    pods: hidden('the nodes of the members'),
+    pods: forbidden('the nodes of the members'),
     snapshots: known([]),
     restores: known([]),
   };
 };
 
-const hidden = (what: string): Read<never> => ({
+const forbidden = (what: string): Read<never> => ({
   known: false,
   missing: { what, why: 'you lack permission to list pods in namespace team-a' },
 });
@@ -56,41 +56,41 @@ describe('the state of a cluster', () => {
     ['quorum-lost', 'NotServing', /^demo needs your action\. It is not serving clients: it has lost quorum\.$/],
     ['record-lost', 'Unknown', /may or may not be serving/],
   ];
-  for (const [folder, state, sentence] of cases) {
-    it(`is ${state} for the objects of test/golden/${folder}`, async () => {
-      const status = statusOf(await seenIn(folder));
+  for (const [directory, state, sentence] of cases) {
+    it(`is ${state} for the objects of test/golden/${directory}`, async () => {
+      const status = buildStatus(await loadGoldenCase(directory));
       assert.equal(status.state, state);
       assert.match(status.sentence, sentence);
     });
   }
 
   it('is Deleting once the EtcdCluster is deleted, regardless of its conditions', async () => {
-    const observed = await seenIn('settled');
+    const observed = await loadGoldenCase('settled');
     assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
     const { metadata } = observed.etcdCluster.value;
     const etcdCluster = {
       ...observed.etcdCluster.value,
       metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
     };
-    assert.equal(statusOf({ ...observed, etcdCluster: known(etcdCluster) }).state, 'Deleting');
+    assert.equal(buildStatus({ ...observed, etcdCluster: known(etcdCluster) }).state, 'Deleting');
   });
 
   it('is Deleting while its namespace is being deleted, although the EtcdCluster has no deletion timestamp', async () => {
     const rules = PHASES.flatMap((phase) => phase.rules.map(([name]) => name));
     const rule = 'deleteCluster';
     assert.ok(rules.includes(rule), 'the planner still has a rule with this name');
-    const observed = await seenIn('quorum-lost');
+    const observed = await loadGoldenCase('quorum-lost');
     assert.ok(observed.quorum.known && observed.quorum.value?.status !== undefined);
     const { status } = observed.quorum.value;
     const quorum = known({ ...observed.quorum.value, status: { ...status, decision: { rule } } });
-    assert.equal(statusOf({ ...observed, quorum }).state, 'Deleting');
+    assert.equal(buildStatus({ ...observed, quorum }).state, 'Deleting');
   });
 
   it('is Unknown, with a reason, for an EtcdCluster without conditions', async () => {
-    const observed = await seenIn('settled');
+    const observed = await loadGoldenCase('settled');
     assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
     const { status: _, ...etcdCluster } = observed.etcdCluster.value;
-    const found = statusOf({
+    const found = buildStatus({
       ...observed,
       etcdCluster: known(etcdCluster),
       quorum: known(undefined),
@@ -100,18 +100,18 @@ describe('the state of a cluster', () => {
   });
 
   it('follows the EtcdQuorum until Crossplane has copied its status to the EtcdCluster', async () => {
-    const { etcdCluster } = await seenIn('settled');
-    const lost = await seenIn('quorum-lost');
-    assert.equal(statusOf({ ...lost, etcdCluster }).state, 'NotServing');
+    const { etcdCluster } = await loadGoldenCase('settled');
+    const lost = await loadGoldenCase('quorum-lost');
+    assert.equal(buildStatus({ ...lost, etcdCluster }).state, 'NotServing');
   });
 
   it('is Degraded if only the backup fails', async () => {
-    const observed = await seenIn('settled');
+    const observed = await loadGoldenCase('settled');
     assert.ok(observed.etcdCluster.known && observed.etcdCluster.value?.status !== undefined);
     const failed = { type: 'BackupHealthy', status: 'False', reason: 'StoreFull', message: 'the bucket is full' };
     const { status } = observed.etcdCluster.value;
     const conditions = [...(status.conditions ?? []), { ...failed, lastTransitionTime: '2026-01-01T00:00:00Z' }];
-    const found = statusOf({
+    const found = buildStatus({
       ...observed,
       etcdCluster: known({ ...observed.etcdCluster.value, status: { ...status, conditions } }),
     });
@@ -135,27 +135,31 @@ describe('the last usable snapshot', () => {
       },
     }) as EtcdSnapshot;
   it('excludes snapshots that failed a restore test, and shows only its own test', async () => {
-    const observed = await seenIn('settled');
+    const observed = await loadGoldenCase('settled');
     const both = [snapshot('older', 1, 'Passed'), snapshot('damaged', 3, 'Failed')];
-    const status = statusOf({ ...observed, snapshots: known(both) });
+    const status = buildStatus({ ...observed, snapshots: known(both) });
     assert.match(statusText(page, status, 'x'), /usable snapshot 3 min ago \(older\), restore test passed 30 s ago/);
-    const newer = statusOf({ ...observed, snapshots: known([...both, snapshot('newest', 2)]) });
+    const newer = buildStatus({ ...observed, snapshots: known([...both, snapshot('newest', 2)]) });
     assert.match(statusText(page, newer, 'x'), /usable snapshot 2 min ago \(newest\), no restore test/);
-    const none = statusOf({ ...observed, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
+    const none = buildStatus({ ...observed, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
     assert.match(statusText(page, none, 'x'), /no usable snapshot/);
   });
 });
 
 describe('a resource that the user cannot read', () => {
   it('is reported as missing, and everything else is shown', async () => {
-    const text = statusText(page, statusOf(await seenIn('settled')), 'kubectl etcd explain demo');
+    const text = statusText(page, buildStatus(await loadGoldenCase('settled')), 'kubectl etcd explain demo');
     assert.match(text, /Not shown +the nodes of the members: you lack permission to list pods/);
     assert.match(text, /^demo-0 +voter|^demo-0 +-/m);
   });
 
   it('is never shown as empty', async () => {
-    const observed = { ...(await seenIn('settled')), members: hidden('the members'), snapshots: hidden('snapshots') };
-    const status = statusOf(observed);
+    const observed = {
+      ...(await loadGoldenCase('settled')),
+      members: forbidden('the members'),
+      snapshots: forbidden('snapshots'),
+    };
+    const status = buildStatus(observed);
     assert.equal(status.members, undefined);
     assert.equal(status.backup, undefined);
     assert.doesNotMatch(statusText(page, status, 'x'), /no usable snapshot/);
@@ -165,7 +169,7 @@ describe('a resource that the user cannot read', () => {
 describe('a member', () => {
   /** The status reports all members as serving, but only the Pods of those in `ready` are ready. */
   const withPods = async (ready: readonly string[], node = (name: string): string => `node-of-${name}`) => {
-    const observed = await seenIn('settled');
+    const observed = await loadGoldenCase('settled');
     assert.ok(observed.members.known);
     const members = observed.members.value.map((member) => ({
       ...member,
@@ -176,7 +180,7 @@ describe('a member', () => {
       spec: { nodeName: node(metadata.name ?? ''), containers: [] },
       status: { conditions: [{ type: 'Ready', status: ready.includes(metadata.name ?? '') ? 'True' : 'False' }] },
     }));
-    return statusOf({ ...observed, members: known(members), pods: known(pods) });
+    return buildStatus({ ...observed, members: known(members), pods: known(pods) });
   };
   const all = ['demo-0', 'demo-1', 'demo-2'];
   it('shows the node of its Pod', async () => {
@@ -214,14 +218,14 @@ describe('a member', () => {
 
 describe('the cluster list', () => {
   it('shows the worst cluster first', async () => {
-    const claims: EtcdCluster[] = [];
-    for (const folder of ['settled', 'paused', 'quorum-lost', 'changed', 'bootstrapping']) {
-      const { etcdCluster } = await seenIn(folder);
+    const etcdClusters: EtcdCluster[] = [];
+    for (const directory of ['settled', 'paused', 'quorum-lost', 'changed', 'bootstrapping']) {
+      const { etcdCluster } = await loadGoldenCase(directory);
       if (etcdCluster.known && etcdCluster.value !== undefined) {
-        claims.push({ ...etcdCluster.value, metadata: { ...etcdCluster.value.metadata, name: folder } });
+        etcdClusters.push({ ...etcdCluster.value, metadata: { ...etcdCluster.value.metadata, name: directory } });
       }
     }
-    const list = overviewOf(claims, NOW, undefined);
+    const list = buildOverview(etcdClusters, NOW, undefined);
     assert.deepEqual(
       list.items.map(({ name }) => name),
       ['quorum-lost', 'bootstrapping', 'changed', 'paused', 'settled'],
@@ -238,18 +242,18 @@ describe('the cluster list', () => {
       spec: {},
       status: { conditions: [lost] },
     } as unknown as EtcdCluster;
-    assert.match(overviewText(page, overviewOf([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/);
+    assert.match(overviewText(page, buildOverview([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/);
   });
   it('names the namespace if it contains no cluster', () => {
-    assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^No EtcdClusters found in namespace team-a\./);
-    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
+    assert.match(overviewText(page, buildOverview([], NOW, 'team-a')), /^No EtcdClusters found in namespace team-a\./);
+    assert.equal(overviewText(page, buildOverview([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
   });
 });
 
 describe('a restore that has not started', () => {
   it('is reported even for a healthy cluster, because it will replace the data', async () => {
     const restore = { metadata: { name: 'back' }, spec: { clusterRef: { name: 'demo' } } } as EtcdRestore;
-    const status = statusOf({ ...(await seenIn('settled')), restores: known([restore]) });
+    const status = buildStatus({ ...(await loadGoldenCase('settled')), restores: known([restore]) });
     assert.match(
       statusText(page, status, 'kubectl etcd explain demo'),
       /EtcdRestore "back" will replace all data.*What you can do: kubectl etcd explain demo/s,

@@ -8,11 +8,19 @@ import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
-import { LABELS, ordinalOf } from '../../api/names.ts';
+import { LABELS, parseOrdinal } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { memberDetails } from './details.ts';
-import { type Cause, type Conditions, causeOf, conditionsOf, judge, mayFail, type State } from './health.ts';
+import {
+  type Cause,
+  type Conditions,
+  causeOf,
+  evaluateHealth,
+  mayFail,
+  mergeConditions,
+  type State,
+} from './health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster } from './observed.ts';
 import { restoreRemarks } from './restore-remarks.ts';
 
@@ -76,7 +84,7 @@ export type ClusterStatus = {
 };
 
 /** Member reasons that are normal or transient, and that the phase already describes. */
-const PASSING = new Set<string>([
+const BENIGN_REASONS = new Set<string>([
   'Serving',
   'Creating',
   'Starting',
@@ -100,7 +108,7 @@ const UNREPORTED: Reason = 'NotReported';
  * The status reports the member as serving, but its Pod is not ready. The operator is either about to report that or
  * not running.
  */
-const contradiction = (podName: string, pod: Pod | undefined): Cause => ({
+const staleStatusCause = (podName: string, pod: Pod | undefined): Cause => ({
   reason: UNREPORTED,
   message: `Pod ${podName} ${pod === undefined ? 'does not exist' : 'is not ready'}, and the operator has not reported that yet`,
 });
@@ -110,7 +118,11 @@ const isPodOf =
   ({ metadata }: Pod): boolean =>
     metadata?.labels?.[LABELS.member] === member && metadata.deletionTimestamp === undefined;
 
-const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: string | undefined): MemberStatus => {
+const buildMemberStatus = (
+  member: EtcdMember,
+  pods: readonly Pod[] | undefined,
+  leader: string | undefined,
+): MemberStatus => {
   const name = member.metadata.name ?? '';
   const { phase = 'Pending', version, isVoter } = member.status ?? {};
   // A new member has a Pod before its status names one.
@@ -120,11 +132,11 @@ const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: 
   const isRecorded = ready?.status === 'True';
   const isContradicted =
     isRecorded && pods !== undefined && podName !== undefined && (pod === undefined || !isPodReady(pod));
-  const said =
-    ready === undefined || PASSING.has(ready.reason)
+  const reported =
+    ready === undefined || BENIGN_REASONS.has(ready.reason)
       ? undefined
       : causeOf({ ...ready, details: memberDetails(member, ready) });
-  const problem = said ?? (isContradicted ? contradiction(podName, pod) : undefined);
+  const problem = reported ?? (isContradicted ? staleStatusCause(podName, pod) : undefined);
   return {
     name,
     role: isVoter === true ? (leader === name ? 'Leader' : 'Voter') : phase === 'Learner' ? 'Learner' : 'None',
@@ -138,11 +150,11 @@ const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: 
 const byOrdinal =
   (cluster: string) =>
   (a: MemberStatus, b: MemberStatus): number => {
-    const [first, second] = [a, b].map(({ name }) => ordinalOf(cluster, name) ?? Number.MAX_SAFE_INTEGER);
+    const [first, second] = [a, b].map(({ name }) => parseOrdinal(cluster, name) ?? Number.MAX_SAFE_INTEGER);
     return (first ?? 0) - (second ?? 0) || a.name.localeCompare(b.name);
   };
 
-const changeOf = ({ quorum }: ObservedCluster): Change | undefined => {
+const currentChange = ({ quorum }: ObservedCluster): Change | undefined => {
   const { operation, caChange, restoring, bootstrap, clusterID } = ifKnown(quorum)?.status ?? {};
   if (operation !== undefined) {
     const { kind, target, step, since } = operation;
@@ -158,7 +170,7 @@ const changeOf = ({ quorum }: ObservedCluster): Change | undefined => {
 };
 
 /** Returns the condition as a problem if its status is `bad`. */
-const problemIn = (
+const conditionProblem = (
   conditions: Conditions,
   type: ConditionType<'EtcdCluster'>,
   bad: 'True' | 'False',
@@ -171,22 +183,22 @@ const problemIn = (
 const takenAt = ({ status }: EtcdSnapshot): number => Date.parse(status?.completionTime ?? '');
 
 /** The newest usable snapshot, whether scheduled or on demand. One that failed its restore test does not count. */
-const newestGood = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
+const newestUsable = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
   snapshots
     .filter(({ status }) => status?.phase === 'Complete' && status.proof?.result !== 'Failed')
     .sort((a, b) => takenAt(b) - takenAt(a))[0];
 
-const backupOf = (
+const buildBackupStatus = (
   { snapshots }: ObservedCluster,
   etcdCluster: EtcdCluster | undefined,
   conditions: Conditions,
 ): Backup | undefined => {
-  const problem = problemIn(conditions, 'BackupHealthy', 'False', 'BackupPending');
+  const problem = conditionProblem(conditions, 'BackupHealthy', 'False', 'BackupPending');
   const { lastSuccessfulTime } = etcdCluster?.status?.backups ?? {};
   if (!snapshots.known) {
     return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...present({ problem }) };
   }
-  const newest = newestGood(snapshots.value);
+  const newest = newestUsable(snapshots.value);
   const proof = newest?.status?.proof;
   return present({
     lastSnapshot: newest?.metadata.name,
@@ -204,7 +216,7 @@ const ORPHANED: Cause = {
 /**
  * Finds a node whose failure would cause quorum loss, although the member count suggests that a failure is tolerated.
  */
-const sharedNode = (members: readonly MemberStatus[], spare: number | undefined): Cause | undefined => {
+const findSharedNode = (members: readonly MemberStatus[], spare: number | undefined): Cause | undefined => {
   const byNode = Map.groupBy(
     members.filter(({ serving, role }) => serving && role !== 'Learner'),
     ({ node }) => node,
@@ -220,26 +232,26 @@ const sharedNode = (members: readonly MemberStatus[], spare: number | undefined)
   return undefined;
 };
 
-export const statusOf = (observed: ObservedCluster): ClusterStatus => {
+export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
   const { name, namespace, now } = observed;
   const etcdCluster = ifKnown(observed.etcdCluster);
   const quorum = ifKnown(observed.quorum);
-  const conditions = conditionsOf(etcdCluster, quorum);
+  const conditions = mergeConditions(etcdCluster, quorum);
   const { version, leader, clusterID, certificatesExpireAt } = quorum?.status ?? etcdCluster?.status ?? {};
   const members = ifKnown(observed.members)
-    ?.map((member) => memberOf(member, ifKnown(observed.pods), leader))
+    ?.map((member) => buildMemberStatus(member, ifKnown(observed.pods), leader))
     .sort(byOrdinal(name));
   const unreported = (members ?? []).flatMap(({ problem }) => (problem?.reason === UNREPORTED ? [problem] : []));
-  const facts = { name, etcdCluster, quorum, unreported };
-  const { state, serving, sentence, waitsFor } = judge(facts);
-  const certificateProblem = problemIn(conditions, 'CertificatesValid', 'False', 'CaChanging');
-  const policyProblem = problemIn(conditions, 'PolicyCompliant', 'False');
+  const healthInput = { name, etcdCluster, quorum, unreported };
+  const { state, serving, sentence, waitsFor } = evaluateHealth(healthInput);
+  const certificateProblem = conditionProblem(conditions, 'CertificatesValid', 'False', 'CaChanging');
+  const policyProblem = conditionProblem(conditions, 'PolicyCompliant', 'False');
   const matched = etcdCluster?.status?.policy?.matched;
   const remarks = [
     ...restoreRemarks(observed).map(({ remark }) => remark),
     observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
-    sharedNode(members ?? [], mayFail(facts)),
-    problemIn(conditions, 'Exposed', 'True'),
+    findSharedNode(members ?? [], mayFail(healthInput)),
+    conditionProblem(conditions, 'Exposed', 'True'),
   ].filter((one) => one !== undefined);
   return {
     apiVersion: OUTPUT_VERSION,
@@ -255,12 +267,12 @@ export const statusOf = (observed: ObservedCluster): ClusterStatus => {
       version,
       wantedVersion: etcdCluster?.spec.version ?? quorum?.spec.version,
       clusterID,
-      mayFail: mayFail(facts),
+      mayFail: mayFail(healthInput),
     }),
     ...present({
       members,
-      change: changeOf(observed),
-      backup: backupOf(observed, etcdCluster, conditions),
+      change: currentChange(observed),
+      backup: buildBackupStatus(observed, etcdCluster, conditions),
       certificates:
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined

@@ -4,30 +4,31 @@
  */
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Consent } from './details.ts';
+import type { RecoveryChoice } from './details.ts';
 import { isRunning } from './etcdctl-pod.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 const NODE_LOST: Reason = 'NodeLost';
 
-type Troubled = { readonly member: string; readonly reason: string };
+type MemberReason = { readonly member: string; readonly reason: string };
 
 /**
  * Members whose etcd is running but has reported no revision. Members on lost nodes are excluded, because Kubernetes
  * still shows their Pods as running.
  */
-export const silentMembers = ({ pods, quorum }: ObservedCluster, troubles: readonly Troubled[]): string[] => {
-  const away = troubles.filter(({ reason }) => reason === NODE_LOST).map(({ member }) => member);
-  const heard = (ifKnown(quorum)?.status?.survivors ?? []).map(({ member }) => member);
+export const unresponsiveMembers = ({ pods, quorum }: ObservedCluster, troubles: readonly MemberReason[]): string[] => {
+  const onLostNodes = troubles.filter(({ reason }) => reason === NODE_LOST).map(({ member }) => member);
+  const responding = (ifKnown(quorum)?.status?.survivors ?? []).map(({ member }) => member);
   return (ifKnown(pods) ?? [])
     .filter(isRunning)
     .flatMap(({ metadata }) => metadata?.labels?.[LABELS.member] ?? [])
-    .filter((member) => !heard.includes(member) && !away.includes(member));
+    .filter((member) => !responding.includes(member) && !onLostNodes.includes(member));
 };
 
 /** Members to wait for before confirming a recovery from a snapshot. Empty if a survivor is offered. */
-export const unheardMembers = (
+export const membersToWaitFor = (
   observed: ObservedCluster,
-  troubles: readonly Troubled[],
-  [best]: readonly Consent[],
-): readonly string[] => (best !== undefined && best.survivor === undefined ? silentMembers(observed, troubles) : []);
+  troubles: readonly MemberReason[],
+  [best]: readonly RecoveryChoice[],
+): readonly string[] =>
+  best !== undefined && best.survivor === undefined ? unresponsiveMembers(observed, troubles) : [];

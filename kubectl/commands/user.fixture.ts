@@ -8,21 +8,21 @@ import { buffer } from 'node:stream/consumers';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
-import type { Command, CommandContext, Connection, Given, Output } from '../cli/command.ts';
+import type { Command, CommandArgs, CommandContext, Connection, Output } from '../cli/command.ts';
 
 export const NAMESPACE = 'team-a';
 export const NOW = Date.parse('2026-01-01T00:30:00Z');
 
-export type Place = { readonly store: Store; readonly server: InProcessKube };
+export type FakeApi = { readonly store: Store; readonly server: InProcessKube };
 
-export const openPlace = (): Place => {
+export const createFakeApi = (): FakeApi => {
   let uids = 0;
-  const store = fakeKubeStore({ now: () => NOW, ownedUpdates: false, drawUid: () => `uid-${++uids}` });
+  const store = fakeKubeStore({ now: () => NOW, ownedUpdates: false, generateUid: () => `uid-${++uids}` });
   store.put(resources.namespaces, { metadata: { name: NAMESPACE }, status: { phase: 'Active' } });
   return { store, server: kubeInProcess(store) };
 };
 
-export type Person = {
+export type User = {
   /** The reply to a prompt. Undefined simulates a non-interactive session. */
   readonly answer?: () => string | Promise<string>;
   readonly output?: Output;
@@ -30,11 +30,11 @@ export type Person = {
    * Runs while the command sleeps. A list is consumed one call per sleep, followed by Ctrl-C. A function runs on every
    * sleep.
    */
-  readonly meanwhile?: readonly (() => void)[] | (() => Promise<void>);
+  readonly whileWaiting?: readonly (() => void)[] | (() => Promise<void>);
   /** Returns kubectl's output for the given arguments. */
   readonly kubectl?: (args: string) => string | undefined;
   /** Returns kubectl's stdout and stderr for the given arguments and stdin. */
-  readonly asked?: (args: string, input: string) => Awaited<ReturnType<Connection['ask']>>;
+  readonly withInput?: (args: string, input: string) => Awaited<ReturnType<Connection['ask']>>;
   /** The content of the input file or stdin. */
   readonly file?: string;
   /** The output stream of a command executed in a Pod. */
@@ -48,37 +48,37 @@ export type Person = {
 const MAX_PAUSES = 100;
 
 export const runAs = async (
-  { server }: Pick<Place, 'server'>,
+  { server }: Pick<FakeApi, 'server'>,
   command: Command,
-  { name, rest = [], options = {} }: Partial<Given>,
-  { answer, output = 'text', meanwhile = [], kubectl, asked, file, saved, sent, now = () => NOW }: Person = {},
-): Promise<{ readonly code: number; readonly said: string }> => {
+  { name, rest = [], options = {} }: Partial<CommandArgs>,
+  { answer, output = 'text', whileWaiting = [], kubectl, withInput, file, saved, sent, now = () => NOW }: User = {},
+): Promise<{ readonly code: number; readonly output: string }> => {
   const ended = new AbortController();
-  const events = typeof meanwhile === 'function' ? undefined : [...meanwhile];
+  const events = typeof whileWaiting === 'function' ? undefined : [...whileWaiting];
   let pauses = 0;
-  let said = '';
+  let printed = '';
   const ctx: CommandContext = {
     page: { width: Number.POSITIVE_INFINITY, colours: false },
     output,
     redraws: false,
-    canAsk: answer !== undefined,
+    canPrompt: answer !== undefined,
     ask: async (question) => {
-      said += `${question}\n`;
+      printed += `${question}\n`;
       return answer?.();
     },
     signal: ended.signal,
     now,
     pause: async () => {
       pauses += 1;
-      const next = typeof meanwhile === 'function' ? meanwhile : events?.shift();
+      const next = typeof whileWaiting === 'function' ? whileWaiting : events?.shift();
       if (next === undefined || pauses > MAX_PAUSES) ended.abort();
       else await next();
     },
     print: (text) => {
-      said += `${text}\n`;
+      printed += `${text}\n`;
     },
-    complain: (text) => {
-      said += `${text}\n`;
+    printError: (text) => {
+      printed += `${text}\n`;
     },
     readText: async () => file ?? assert.fail('no file is needed'),
     save: async (name, content) => {
@@ -98,9 +98,9 @@ export const runAs = async (
       stream: () => sent?.() ?? assert.fail('no stream is expected'),
       read: async (args) => kubectl?.(args.join(' ')),
       ask: async (args, input) =>
-        asked?.(args.join(' '), input) ?? assert.fail('no kubectl call with stdin is expected'),
+        withInput?.(args.join(' '), input) ?? assert.fail('no kubectl call with stdin is expected'),
     }),
   };
   const code = await command.run(ctx, { name, rest, options });
-  return { code, said };
+  return { code, output: printed };
 };

@@ -3,47 +3,52 @@ import { incarnationName } from '../../api/names.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
-import { emptiedStatus } from '../../runtime/core/members/ending.ts';
+import { emptiedStatus } from '../../runtime/core/members/end-operation.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../runtime/ports/etcd.ts';
-import { entryFor, healed, idOf, servingPod, volumeFor } from './cluster-copy.ts';
+import { memberListEntry, servingPod, simulatedMemberID, volumeFor, withAllServing } from './cluster-copy.ts';
 
-const eachMember = (observed: Observed, change: (member: ObservedMember) => ObservedMember): Observed => ({
+const mapMembers = (observed: Observed, change: (member: ObservedMember) => ObservedMember): Observed => ({
   ...observed,
   members: observed.members.map(change),
 });
 
-const eachPod = (observed: Observed, change: (pod: ObservedPod) => ObservedPod): Observed =>
-  eachMember(observed, (member) => ({ ...member, pods: member.pods.map(change) }));
+const mapPods = (observed: Observed, change: (pod: ObservedPod) => ObservedPod): Observed =>
+  mapMembers(observed, (member) => ({ ...member, pods: member.pods.map(change) }));
 
-const eachAnswer = (observed: Observed, change: (answer: EtcdMemberStatus) => EtcdMemberStatus): Observed =>
-  eachPod(observed, (pod) => (pod.etcd.known ? { ...pod, etcd: known(change(pod.etcd.value)) } : pod));
+const mapEtcdStatus = (observed: Observed, change: (etcdStatus: EtcdMemberStatus) => EtcdMemberStatus): Observed =>
+  mapPods(observed, (pod) => (pod.etcd.known ? { ...pod, etcd: known(change(pod.etcd.value)) } : pod));
 
-const listed = (observed: Observed): readonly EtcdMember[] =>
+const memberList = (observed: Observed): readonly EtcdMember[] =>
   observed.membership.known ? observed.membership.value.members : [];
 
-const withList = (observed: Observed, members: readonly EtcdMember[]): Observed =>
+const withMemberList = (observed: Observed, members: readonly EtcdMember[]): Observed =>
   observed.membership.known ? { ...observed, membership: known({ ...observed.membership.value, members }) } : observed;
 
-export const leaderIn = (observed: Observed): string =>
+export const currentLeaderID = (observed: Observed): string =>
   observed.members.flatMap(({ pods }) =>
     pods.flatMap(({ etcd }) => (etcd.known ? (etcd.value.leaderId ?? []) : [])),
   )[0] ?? '';
 
 /** Elects another leader if the leader stops. The choice is arbitrary, because in reality etcd makes it. */
-const withoutLeader = (observed: Observed, leaving: string): Observed => {
-  const next = listed(observed).find(({ id }) => id !== leaving)?.id ?? leaving;
-  return leaderIn(observed) === leaving ? eachAnswer(observed, (answer) => ({ ...answer, leaderId: next })) : observed;
+const electNewLeader = (observed: Observed, leaving: string): Observed => {
+  const next = memberList(observed).find(({ id }) => id !== leaving)?.id ?? leaving;
+  return currentLeaderID(observed) === leaving
+    ? mapEtcdStatus(observed, (etcdStatus) => ({ ...etcdStatus, leaderId: next }))
+    : observed;
 };
 
 /** Recreates the Pods of the selected members with their existing data. */
-const restarted = (observed: Observed, isMeant: (member: ObservedMember) => boolean): Observed => {
-  const led = observed.members
-    .filter(isMeant)
-    .reduce((before, { status }) => withoutLeader(before, status.memberID ?? ''), observed);
-  return eachMember(led, (member) =>
-    isMeant(member) && member.status.incarnation !== undefined
-      ? { ...member, pods: [servingPod(led, member, member.status.incarnation, leaderIn(led))] }
+const restartMembers = (observed: Observed, isSelected: (member: ObservedMember) => boolean): Observed => {
+  const afterElection = observed.members
+    .filter(isSelected)
+    .reduce((before, { status }) => electNewLeader(before, status.memberID ?? ''), observed);
+  return mapMembers(afterElection, (member) =>
+    isSelected(member) && member.status.incarnation !== undefined
+      ? {
+          ...member,
+          pods: [servingPod(afterElection, member, member.status.incarnation, currentLeaderID(afterElection))],
+        }
       : member,
   );
 };
@@ -54,9 +59,9 @@ const restarted = (observed: Observed, isMeant: (member: ObservedMember) => bool
  */
 const tokenFor = (observed: Observed): string => (observed.now % 36 ** 5).toString(36).padStart(5, '0');
 
-const added = (observed: Observed, target: string): Observed => {
+const addMember = (observed: Observed, target: string): Observed => {
   const incarnation = tokenFor(observed);
-  const memberID = idOf(incarnation);
+  const memberID = simulatedMemberID(incarnation);
   const member = observed.members.find(({ name }) => name === target);
   if (member === undefined) return observed;
   const { clusterID } = observed.quorum?.status ?? {};
@@ -72,19 +77,19 @@ const added = (observed: Observed, target: string): Observed => {
     },
   };
   const volume = volumeFor(observed, joined, incarnation);
-  const pods = [servingPod(observed, joined, incarnation, leaderIn(observed))];
+  const pods = [servingPod(observed, joined, incarnation, currentLeaderID(observed))];
   const volumes = volume === undefined ? [] : [volume];
-  return withList(
-    eachMember(observed, (one) => (one === member ? { ...joined, pods, volumes } : one)),
-    [...listed(observed), entryFor(observed, joined, incarnation, memberID)],
+  return withMemberList(
+    mapMembers(observed, (one) => (one === member ? { ...joined, pods, volumes } : one)),
+    [...memberList(observed), memberListEntry(observed, joined, incarnation, memberID)],
   );
 };
 
-const removed = (observed: Observed, target: string, outcome: 'removed' | 'emptied'): Observed => {
+const removeMember = (observed: Observed, target: string, outcome: 'removed' | 'emptied'): Observed => {
   const leaving = observed.members.find(({ name }) => name === target)?.status.memberID ?? '';
-  const led = withoutLeader(observed, leaving);
-  return withList(
-    eachMember(led, (member) =>
+  const afterElection = electNewLeader(observed, leaving);
+  return withMemberList(
+    mapMembers(afterElection, (member) =>
       member.name === target
         ? {
             ...member,
@@ -95,49 +100,51 @@ const removed = (observed: Observed, target: string, outcome: 'removed' | 'empti
           }
         : member,
     ),
-    listed(led).filter(({ id }) => id !== leaving),
+    memberList(afterElection).filter(({ id }) => id !== leaving),
   );
 };
 
 /** Applies the whole membership change that this step starts. Undefined for a restore or a recovery. */
-export const changed = (
+export const applyMembershipChange = (
   observed: Observed,
   { kind, target }: Pick<BeginOperation, 'kind' | 'target'>,
 ): Observed | undefined =>
   kind === 'AddMember'
-    ? added(observed, target)
+    ? addMember(observed, target)
     : kind === 'RemoveMember' || kind === 'ReplaceMember'
-      ? removed(observed, target, kind === 'RemoveMember' ? 'removed' : 'emptied')
+      ? removeMember(observed, target, kind === 'RemoveMember' ? 'removed' : 'emptied')
       : undefined;
 
-const recorded = (observed: Observed, authEnabled: boolean): Observed =>
+const withAuthEnabled = (observed: Observed, authEnabled: boolean): Observed =>
   observed.quorum === undefined
     ? observed
     : { ...observed, quorum: { ...observed.quorum, status: { ...observed.quorum.status, authEnabled } } };
 
 /** Undefined for steps that an edit of a healthy cluster cannot cause, such as those of a restore. */
-export const carriedOut = (observed: Observed, step: Step): Observed | undefined => {
+export const applyStep = (observed: Observed, step: Step): Observed | undefined => {
   switch (step.do) {
     case 'DeletePods': {
       const uids = new Set(step.pods.map(({ uid }) => uid));
-      const isMeant = ({ pods }: ObservedMember): boolean => pods.some(({ uid }) => uids.has(uid));
+      const isSelected = ({ pods }: ObservedMember): boolean => pods.some(({ uid }) => uids.has(uid));
       return step.reason === 'Paused'
-        ? eachMember(observed, (member) => (isMeant(member) ? { ...member, pods: [] } : member))
-        : restarted(observed, isMeant);
+        ? mapMembers(observed, (member) => (isSelected(member) ? { ...member, pods: [] } : member))
+        : restartMembers(observed, isSelected);
     }
     case 'BringUp':
-      return healed(restarted(observed, ({ name }) => step.places.some(({ member }) => member.name === name)));
+      return withAllServing(
+        restartMembers(observed, ({ name }) => step.places.some(({ member }) => member.name === name)),
+      );
     case 'BeginOperation':
-      return changed(observed, step);
+      return applyMembershipChange(observed, step);
     case 'Configure':
-      return eachPod(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
+      return mapPods(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
     case 'SetBudget':
       return observed.quorum === undefined
         ? undefined
         : withBudget(observed, step.minAvailable, step.alwaysEvictUnhealthy);
     case 'WriteMetadata': {
       const uids = new Set([...step.pods, ...step.volumes].map(({ uid }) => uid));
-      return eachMember(observed, ({ templateHash, restartHash, spec, ...member }) => {
+      return mapMembers(observed, ({ templateHash, restartHash, spec, ...member }) => {
         const forPod = { metadata: metadataRecord(spec.template.metadata), templateHash, restartHash };
         const forVolume = { metadata: metadataRecord(spec.volumeClaimTemplate?.metadata ?? {}) };
         return {
@@ -149,7 +156,7 @@ export const carriedOut = (observed: Observed, step: Step): Observed | undefined
       });
     }
     case 'GrowVolumes':
-      return eachMember(observed, (member) => ({
+      return mapMembers(observed, (member) => ({
         ...member,
         volumes: member.volumes.map((volume) => ({
           ...volume,
@@ -157,19 +164,25 @@ export const carriedOut = (observed: Observed, step: Step): Observed | undefined
         })),
       }));
     case 'UpdatePeer':
-      return withList(
+      return withMemberList(
         observed,
-        listed(observed).map((entry) => (entry.id === step.memberID ? { ...entry, peerURLs: [step.peerURL] } : entry)),
+        memberList(observed).map((entry) =>
+          entry.id === step.memberID ? { ...entry, peerURLs: [step.peerURL] } : entry,
+        ),
       );
     case 'MoveLeader':
-      return eachAnswer(observed, (answer) => ({ ...answer, leaderId: step.to }));
+      return mapEtcdStatus(observed, (etcdStatus) => ({ ...etcdStatus, leaderId: step.to }));
     case 'Downgrade': {
       const target = step.action === 'enable' ? `${step.target}.0` : undefined;
-      return eachAnswer(observed, (answer) => ({ ...answer, storageVersion: target, downgradeTarget: target }));
+      return mapEtcdStatus(observed, (etcdStatus) => ({
+        ...etcdStatus,
+        storageVersion: target,
+        downgradeTarget: target,
+      }));
     }
     case 'EnableAuth':
     case 'DisableAuth':
-      return recorded(observed, step.do === 'EnableAuth');
+      return withAuthEnabled(observed, step.do === 'EnableAuth');
     default:
       return undefined;
   }

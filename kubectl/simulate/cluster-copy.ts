@@ -5,7 +5,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, ordinalOf, peerURL } from '../../api/names.ts';
+import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, parseOrdinal, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
@@ -29,7 +29,7 @@ export type Hashes = {
 };
 
 /** The objects read from a live cluster. */
-export type Live = {
+export type LiveCluster = {
   readonly name: string;
   readonly namespace: string;
   readonly now: number;
@@ -43,7 +43,7 @@ export type Live = {
 };
 
 /** The member ID of an incarnation that does not exist yet. */
-export const idOf = (incarnation: string): string => `new-${incarnation}`;
+export const simulatedMemberID = (incarnation: string): string => `new-${incarnation}`;
 
 /** A healthy, verified Pod created from the current template. */
 export const servingPod = (
@@ -84,7 +84,8 @@ export const servingPod = (
     },
     etcd: known({
       clusterId: observed.quorum?.status.clusterID ?? '',
-      memberId: member.status.incarnation === incarnation ? (member.status.memberID ?? '') : idOf(incarnation),
+      memberId:
+        member.status.incarnation === incarnation ? (member.status.memberID ?? '') : simulatedMemberID(incarnation),
       leaderId: leaderID,
       version: member.spec.version,
       storageVersion: undefined,
@@ -125,12 +126,17 @@ export const volumeFor = (
         namespace: observed.namespace,
         requested: volumeClaimTemplate?.spec.resources?.requests?.storage,
         metadata: metadataRecord(volumeClaimTemplate?.metadata ?? {}),
-        trouble: undefined,
+        problem: undefined,
       };
 };
 
 /** A member's entry in etcd's member list. */
-export const entryFor = (observed: Observed, member: ObservedMember, incarnation: string, id: string): ListedMember => {
+export const memberListEntry = (
+  observed: Observed,
+  member: ObservedMember,
+  incarnation: string,
+  id: string,
+): ListedMember => {
   const name = incarnationName(member.name, incarnation);
   const scheme = member.spec.tls?.peer === undefined ? 'http' : 'https';
   const url = peerURL(observed.cluster, observed.namespace, name, scheme);
@@ -138,7 +144,7 @@ export const entryFor = (observed: Observed, member: ObservedMember, incarnation
 };
 
 /** Undefined if authentication is neither configured in the spec nor enabled in etcd. */
-export const authIn = ({ spec, status }: ObservedQuorum): ObservedAuth | undefined =>
+export const simulatedAuth = ({ spec, status }: ObservedQuorum): ObservedAuth | undefined =>
   spec.auth === undefined && status.authEnabled !== true
     ? undefined
     : {
@@ -155,7 +161,7 @@ export const memberFrom = (
   before?: ObservedMember,
 ): ObservedMember => ({
   name: metadata.name ?? '',
-  ordinal: ordinalOf(spec.clusterName, metadata.name ?? '') ?? 0,
+  ordinal: parseOrdinal(spec.clusterName, metadata.name ?? '') ?? 0,
   uid: before?.uid ?? `EtcdMember ${metadata.name}`,
   generation: 1,
   createdAt: before?.createdAt ?? now,
@@ -174,34 +180,34 @@ export const memberFrom = (
   volumes: before?.volumes ?? [],
 });
 
-const readyOf = ({ status }: EtcdMember) => status?.conditions?.find(({ type }) => type === 'Ready');
+const readyCondition = ({ status }: EtcdMember) => status?.conditions?.find(({ type }) => type === 'Ready');
 
 /** A member's Pod in its current state. */
-const podNow = (
+const currentPod = (
   observed: Observed,
   member: ObservedMember,
   object: EtcdMember,
-  live: Live,
+  live: LiveCluster,
   leaderID: string,
 ): ObservedPod => {
   const { incarnation = '' } = member.status;
   const serving = servingPod(observed, member, incarnation, leaderID);
   const pod = live.pods?.find(({ metadata }) => metadata?.labels?.[LABELS.incarnation] === incarnation);
-  const notes = pod?.metadata?.annotations;
+  const annotations = pod?.metadata?.annotations;
   const node = pod?.spec?.nodeName;
-  const ready = readyOf(object);
+  const ready = readyCondition(object);
   const version = member.status.version ?? member.spec.version;
   const container = pod?.status?.containerStatuses?.find((one) => one.name === CONTAINER);
   const state = container !== undefined && container.state?.running === undefined ? 'waiting' : 'running';
   return {
     ...serving,
-    ...(notes === undefined
+    ...(annotations === undefined
       ? {}
       : {
-          config: notes[ANNOTATIONS.config],
-          templateHash: notes[ANNOTATIONS.template],
-          restartHash: notes[ANNOTATIONS.restart],
-          metadata: notes[ANNOTATIONS.metadata],
+          config: annotations[ANNOTATIONS.config],
+          templateHash: annotations[ANNOTATIONS.template],
+          restartHash: annotations[ANNOTATIONS.restart],
+          metadata: annotations[ANNOTATIONS.metadata],
         }),
     ...(node === undefined
       ? {}
@@ -217,25 +223,26 @@ const podNow = (
   };
 };
 
-const listOf = (observed: Observed, members: readonly ObservedMember[]): readonly ListedMember[] =>
+const buildMemberList = (observed: Observed, members: readonly ObservedMember[]): readonly ListedMember[] =>
   members.flatMap((member) => {
     const { incarnation, memberID } = member.status;
     return incarnation === undefined || memberID === undefined
       ? []
-      : [entryFor(observed, member, incarnation, memberID)];
+      : [memberListEntry(observed, member, incarnation, memberID)];
   });
 
 /** Whether any member is not serving. */
-export const hasIll = ({ members }: Observed): boolean => members.some(({ pods }) => pods.some(({ ready }) => !ready));
+export const hasUnreadyMember = ({ members }: Observed): boolean =>
+  members.some(({ pods }) => pods.some(({ ready }) => !ready));
 
 /** The same cluster once every member is serving again, each with its Pod's current template. */
-export const healed = (observed: Observed): Observed => {
+export const withAllServing = (observed: Observed): Observed => {
   const clusterId = observed.quorum?.status.clusterID ?? '';
   const leader = observed.members.find(({ name }) => name === observed.quorum?.status.leader) ?? observed.members[0];
   const leaderID = leader?.status.memberID ?? '';
   return {
     ...observed,
-    membership: known({ clusterId, members: listOf(observed, observed.members) }),
+    membership: known({ clusterId, members: buildMemberList(observed, observed.members) }),
     members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => {
@@ -247,7 +254,7 @@ export const healed = (observed: Observed): Observed => {
   };
 };
 
-export const copyOf = (live: Live, hashes: Hashes): Observed => {
+export const copyCluster = (live: LiveCluster, hashes: Hashes): Observed => {
   const { name: cluster, namespace, now, claimUID: clusterUID, quorum, members } = live;
   const { spec, status = {} } = quorum;
   const { clusterID } = status;
@@ -278,18 +285,18 @@ export const copyOf = (live: Live, hashes: Hashes): Observed => {
     const volume = volumeFor(bare, member, incarnation);
     return {
       ...member,
-      pods: spec.replicas === 0 && status.phase === 'Paused' ? [] : [podNow(bare, member, object, live, leaderID)],
+      pods: spec.replicas === 0 && status.phase === 'Paused' ? [] : [currentPod(bare, member, object, live, leaderID)],
       volumes: volume === undefined ? [] : [volume],
     };
   });
-  const listed = listOf(bare, copies);
-  const serving = members.filter((member) => readyOf(member)?.status === 'True').length;
+  const listed = buildMemberList(bare, copies);
+  const serving = members.filter((member) => readyCondition(member)?.status === 'True').length;
   return {
     ...bare,
     members: copies,
     ...(serving < majority(listed.length) || clusterID === undefined
       ? {}
       : { membership: known({ clusterId: clusterID, members: listed }) }),
-    ...present({ auth: bare.quorum === undefined ? undefined : authIn(bare.quorum) }),
+    ...present({ auth: bare.quorum === undefined ? undefined : simulatedAuth(bare.quorum) }),
   };
 };

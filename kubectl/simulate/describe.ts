@@ -8,7 +8,7 @@ import type { Step } from '../../runtime/core/cluster/steps.ts';
 import type { SimulatedObject, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { splitMessage } from '../cluster/message.ts';
-import { leaderIn } from './apply-step.ts';
+import { currentLeaderID } from './apply-step.ts';
 
 export type Objects = Rendered['objects'];
 
@@ -19,10 +19,10 @@ const isOwn = (object: object): boolean => isMember(object) || kindOf(object) ==
 export const otherObjects = (objects: Objects): Objects =>
   Object.fromEntries(Object.entries(objects).filter(([, object]) => !isOwn(object)));
 
-const leading = (leader: string | undefined, memberID: string | undefined): { readonly leads?: true } =>
+const leaderFlag = (leader: string | undefined, memberID: string | undefined): { readonly leads?: true } =>
   memberID === leader ? { leads: true } : {};
 
-const withPods = (
+const stepsForMembers = (
   observed: Observed,
   uids: readonly string[],
   what: SimulatedStep['do'],
@@ -33,18 +33,22 @@ const withPods = (
     .map(({ name, status }) => ({
       do: what,
       member: name,
-      ...(what === 'RestartMember' ? leading(leader, status.memberID) : {}),
+      ...(what === 'RestartMember' ? leaderFlag(leader, status.memberID) : {}),
     }));
 
 /**
  * A step as `plan` reports it, or none if it has no visible effect. `leader` is set if the previous step transferred
  * leadership away from that member, which counts as part of its restart.
  */
-export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn(observed)): SimulatedStep[] => {
+export const describeStep = (
+  observed: Observed,
+  step: Step,
+  leader: string = currentLeaderID(observed),
+): SimulatedStep[] => {
   switch (step.do) {
     case 'DeletePods': {
       const uids = step.pods.map(({ uid }) => uid);
-      return withPods(observed, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
+      return stepsForMembers(observed, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
     }
     case 'BringUp':
       return step.places.map(({ member }) => ({ do: 'StartMember', member: member.name }));
@@ -52,10 +56,10 @@ export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn
       const { kind, target } = step;
       if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
       const { memberID } = observed.members.find(({ name }) => name === target)?.status ?? {};
-      return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leading(leader, memberID)) }];
+      return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leaderFlag(leader, memberID)) }];
     }
     case 'GrowVolumes':
-      return withPods(
+      return stepsForMembers(
         observed,
         step.volumes.map(({ uid }) => uid),
         'GrowVolume',
@@ -73,7 +77,7 @@ export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn
 };
 
 /** The controller replaces a member in two operations, which are shown as one step. */
-const withoutReturns = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
+const collapseReplacements = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
   steps.filter(
     (step, at) =>
       step.do !== 'AddMember' ||
@@ -81,15 +85,16 @@ const withoutReturns = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
   );
 
 /** Post-processes the complete list of steps. */
-export const inWhole = (steps: readonly SimulatedStep[]): SimulatedStep[] => withElections(withoutReturns(steps));
+export const finalizeSteps = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
+  markUncertainSteps(collapseReplacements(steps));
 
-const IN_TURN: readonly SimulatedStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
+const LEADER_LAST_STEPS: readonly SimulatedStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
 
 /** Marks the steps whose member depends on the outcome of an election. */
-const withElections = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
+const markUncertainSteps = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
   const election = steps.findIndex((step) => step.leads === true || step.do === 'StartMember');
   return steps.map(({ leads, ...step }, at) =>
-    election >= 0 && at > election && IN_TURN.includes(step.do)
+    election >= 0 && at > election && LEADER_LAST_STEPS.includes(step.do)
       ? { ...step, unsure: true }
       : { ...step, ...present({ leads }) },
   );
@@ -103,8 +108,8 @@ export const causeOf = (step: Step): Cause | undefined =>
       ? { reason: step.reason, message: splitMessage(step.message).facts.join('; ') }
       : { reason: step.do, message: `the operator is performing ${step.do}, which the plugin cannot simulate` };
 
-export const differences = (before: Objects, after: Objects): SimulatedObject[] => {
-  const told = (change: SimulatedObject['change'], object: object): SimulatedObject => ({
+export const diffObjects = (before: Objects, after: Objects): SimulatedObject[] => {
+  const describeChange = (change: SimulatedObject['change'], object: object): SimulatedObject => ({
     change,
     kind: kindOf(object),
     name: (object as EtcdMember).metadata.name ?? '',
@@ -113,9 +118,9 @@ export const differences = (before: Objects, after: Objects): SimulatedObject[] 
   return [
     ...Object.entries(is).flatMap(([key, object]) => {
       const old = was[key];
-      if (old === undefined) return [told('Created', object)];
-      return equalJson(old, object) ? [] : [told('Changed', object)];
+      if (old === undefined) return [describeChange('Created', object)];
+      return equalJson(old, object) ? [] : [describeChange('Changed', object)];
     }),
-    ...Object.entries(was).flatMap(([key, object]) => (key in is ? [] : [told('Deleted', object)])),
+    ...Object.entries(was).flatMap(([key, object]) => (key in is ? [] : [describeChange('Deleted', object)])),
   ];
 };

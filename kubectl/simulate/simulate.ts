@@ -8,8 +8,8 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { restartPart } from '../../api/restart-part.ts';
-import { QUORUM_KEY } from '../../functions/composing/settling.ts';
+import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
 import { type Rendered, render } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
@@ -17,15 +17,23 @@ import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
-import { type Successors, successorsOf } from '../../runtime/core/successors.ts';
+import { listSuccessors, type Successors } from '../../runtime/core/successors.ts';
 import type { Installed, Simulated, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
-import { carriedOut, changed } from './apply-step.ts';
-import { authIn, copyOf, type Hashes, hasIll, healed, type Live, memberFrom } from './cluster-copy.ts';
-import { causeOf, differences, inWhole, isMember, type Objects, otherObjects, toldOf } from './describe.ts';
+import { applyMembershipChange, applyStep } from './apply-step.ts';
+import {
+  copyCluster,
+  type Hashes,
+  hasUnreadyMember,
+  type LiveCluster,
+  memberFrom,
+  simulatedAuth,
+  withAllServing,
+} from './cluster-copy.ts';
+import { causeOf, describeStep, diffObjects, finalizeSteps, isMember, type Objects, otherObjects } from './describe.ts';
 
 /** The composed objects that the functions observe. `others` are those that the planner does not use. */
-const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Objects): Objects => {
+const composedObjects = ({ quorum, members, cluster, namespace }: Observed, others: Objects): Objects => {
   const head = (kind: string, name: string) => ({
     apiVersion: API_VERSION,
     kind,
@@ -46,11 +54,11 @@ const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Ob
 };
 
 /** Applies the rendered objects, as Crossplane would. */
-const applied = (observed: Observed, objects: Objects, hashes: Hashes): Observed => {
-  const made = objects[QUORUM_KEY] as EtcdQuorum | undefined;
-  if (made === undefined || observed.quorum === undefined) return observed;
+const applyRendered = (observed: Observed, objects: Objects, hashes: Hashes): Observed => {
+  const renderedObject = objects[QUORUM_KEY] as EtcdQuorum | undefined;
+  if (renderedObject === undefined || observed.quorum === undefined) return observed;
   const { resourceRefs } = observed.quorum.spec;
-  const quorum = { ...observed.quorum, spec: { ...made.spec, ...present({ resourceRefs }) } };
+  const quorum = { ...observed.quorum, spec: { ...renderedObject.spec, ...present({ resourceRefs }) } };
   const from = { claimUID: observed.quorum.controllerUID ?? '', hashes, now: observed.now };
   const members = Object.values(objects)
     .filter(isMember)
@@ -58,11 +66,11 @@ const applied = (observed: Observed, objects: Objects, hashes: Hashes): Observed
       const before = observed.members.find(({ name }) => name === object.metadata.name);
       return memberFrom({ ...object, status: before?.status ?? {} }, from, before);
     });
-  return { ...observed, quorum, members, auth: authIn(quorum) };
+  return { ...observed, quorum, members, auth: simulatedAuth(quorum) };
 };
 
 /** Updates the status as the controller would, for the functions to read on their next run. */
-const reported = (observed: Observed, decision: Decision): Observed => {
+const applyStatus = (observed: Observed, decision: Decision): Observed => {
   const { slots } = decision.clusterState;
   return {
     ...observed,
@@ -80,17 +88,22 @@ const reported = (observed: Observed, decision: Decision): Observed => {
 /**
  * Simulated time per iteration. It exceeds the planner's short grace periods, such as that for an unneeded EtcdMember.
  */
-const TURN_MS = 10_000;
+const ITERATION_MS = 10_000;
 /** Enough for nine members that are each replaced and restarted twice. */
-const MAX_TURNS = 300;
+const MAX_ITERATIONS = 300;
 
 /** What the operator submits in a dry run before it stops each member, in the order of the steps. */
 type Preflights = { readonly successors: readonly Successors[] };
 
-type Course = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights;
+type SimulationRun = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights;
 
 /** Alternates between the functions and the planner until neither changes anything. */
-const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) => Objects, hashes: Hashes): Course => {
+const runUntilStable = (
+  from: Observed,
+  others: Objects,
+  renderFrom: (objects: Objects) => Objects,
+  hashes: Hashes,
+): SimulationRun => {
   const steps: SimulatedStep[] = [];
   const waitsFor: Cause[] = [];
   const successors: Successors[] = [];
@@ -98,57 +111,62 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
   let objects = others;
   let before = '';
   let formerLeader: string | undefined;
-  for (let turn = 0; turn < MAX_TURNS; turn += 1) {
-    objects = renderFrom(objectsIn(observed, otherObjects(objects)));
-    observed = applied({ ...observed, now: observed.now + TURN_MS }, objects, hashes);
+  for (let iteration = 0; iteration < MAX_ITERATIONS; iteration += 1) {
+    objects = renderFrom(composedObjects(observed, otherObjects(objects)));
+    observed = applyRendered({ ...observed, now: observed.now + ITERATION_MS }, objects, hashes);
     const decision = plan(observed);
     const { step } = decision;
-    observed = reported(observed, decision);
-    steps.push(...toldOf(observed, step, formerLeader));
+    observed = applyStatus(observed, decision);
+    steps.push(...describeStep(observed, step, formerLeader));
     formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
-    const needed = successorsOf(decision.clusterState, step, DEFAULT_INSTALLATION);
+    const needed = listSuccessors(decision.clusterState, step, DEFAULT_INSTALLATION);
     if (needed !== undefined) successors.push(needed);
-    const next = carriedOut(observed, step);
+    const next = applyStep(observed, step);
     const cause = causeOf(step);
     if (next !== undefined) observed = next;
-    else if (cause !== undefined && hasIll(observed)) {
+    else if (cause !== undefined && hasUnreadyMember(observed)) {
       waitsFor.push(cause);
-      observed = healed(observed);
+      observed = withAllServing(observed);
     } else {
       // Run once more, because the functions may react to the status that was just written.
       const now = JSON.stringify([cause?.reason, objects]);
-      if (now === before) return { waitsFor, successors, steps: inWhole(steps), ...present({ stops: cause }) };
+      if (now === before) return { waitsFor, successors, steps: finalizeSteps(steps), ...present({ stops: cause }) };
       before = now;
     }
   }
   const message = 'the operator would never finish this change';
-  return { waitsFor, successors, steps: inWhole(steps), stops: { reason: 'InvariantBroken', message } };
+  return { waitsFor, successors, steps: finalizeSteps(steps), stops: { reason: 'InvariantBroken', message } };
 };
 
 /** The plugin renders the current spec differently than the operator did, so a simulation would be wrong. */
-export class Misfit extends Error {
+export class RenderMismatchError extends Error {
   override readonly name = 'RenderMismatchError';
 }
 
-/** Throws {@link Misfit} if the running operator renders members differently than the plugin. */
-const checkFit = (live: Live, present: Objects): void => {
+/** Throws {@link RenderMismatchError} if the running operator renders members differently than the plugin. */
+const assertSameRendering = (live: LiveCluster, present: Objects): void => {
   const isBusy = live.quorum.status?.conditions?.some(
     ({ type, status }) => type === 'Progressing' && status === 'True',
   );
   if (isBusy === true) return;
   const other = live.members.find(({ metadata, spec }) => {
-    const made = Object.values(present).find((object) => isMember(object) && object.metadata.name === metadata.name);
-    return made !== undefined && !equalJson(restartPart((made as EtcdMember).spec), restartPart(spec));
+    const renderedObject = Object.values(present).find(
+      (object) => isMember(object) && object.metadata.name === metadata.name,
+    );
+    return (
+      renderedObject !== undefined &&
+      !equalJson(restartRelevantSpec((renderedObject as EtcdMember).spec), restartRelevantSpec(spec))
+    );
   });
-  if (other !== undefined) throw new Misfit(other.metadata.name);
+  if (other !== undefined) throw new RenderMismatchError(other.metadata.name);
 };
 
-/** `was` is the current spec and `asked` is the spec after the edit. */
+/** `current` is the current spec and `desired` is the spec after the edit. */
 export const simulate = (
-  live: Live,
+  live: LiveCluster,
   installed: Installed,
-  was: EtcdClusterSpec,
-  asked: EtcdClusterSpec,
+  current: EtcdClusterSpec,
+  desired: EtcdClusterSpec,
   hashes: Hashes,
 ): Simulated & Preflights => {
   const { steps, policies, namespaceLabels } = installed;
@@ -161,28 +179,28 @@ export const simulate = (
   };
   const rendered = (spec: EtcdClusterSpec, objects: Objects): Rendered =>
     render(steps, { name, namespace, namespaceLabels, spec }, policies, annotated(objects));
-  const copy = copyOf(live, hashes);
+  const copy = copyCluster(live, hashes);
   const { operation, ...status } = copy.quorum?.status ?? {};
   // A membership change in progress finishes before the next one starts.
   const ended =
     operation === undefined || copy.quorum === undefined
       ? copy
-      : changed(
+      : applyMembershipChange(
           { ...copy, quorum: { ...copy.quorum, status } },
           { kind: operation.kind as 'AddMember', target: operation.target ?? '' },
         );
-  const before = rendered(was, objectsIn(copy, {}));
-  checkFit(live, before.objects);
-  const first = rendered(asked, objectsIn(copy, otherObjects(before.objects)));
+  const before = rendered(current, composedObjects(copy, {}));
+  assertSameRendering(live, before.objects);
+  const first = rendered(desired, composedObjects(copy, otherObjects(before.objects)));
   const [problem] = first.problems;
   const refusal = first.refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
-  const course = played(
+  const run = runUntilStable(
     ended ?? copy,
     otherObjects(before.objects),
-    (objects) => rendered(asked, objects).objects,
+    (objects) => rendered(desired, objects).objects,
     hashes,
   );
-  return { ...present({ refusal }), ...course, objects: differences(before.objects, first.objects) };
+  return { ...present({ refusal }), ...run, objects: diffObjects(before.objects, first.objects) };
 };
 
 /** The objects of a new cluster, or why it would be rejected. */
@@ -199,7 +217,7 @@ export const simulateNew = (
     ...present({ refusal: why }),
     waitsFor: [],
     steps: [],
-    objects: differences({}, objects),
+    objects: diffObjects({}, objects),
     members: Object.values(objects).filter(isMember),
   };
 };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { grammar } from '../program.ts';
-import { completionOf, completionText } from './completion.ts';
+import { completionText, computeCompletion } from './completion.ts';
 
 /** The last word is the one being completed. A trailing space starts a new word. */
-const after = (line: string) => completionOf(grammar(), line.split(' '));
+const after = (line: string) => computeCompletion(grammar(), line.split(' '));
 const words = (line: string) => {
   const { candidates } = after(line);
   return typeof candidates === 'string' ? candidates : candidates.map(({ word }) => word);

@@ -12,7 +12,7 @@ export type Flag = {
 };
 
 /** What an argument refers to. `new` is an object that does not exist yet, so there is nothing to complete. */
-export type Named = 'clusters' | 'snapshots' | 'members' | 'new';
+export type ArgumentKind = 'clusters' | 'snapshots' | 'members' | 'new';
 
 export type Grammar = {
   readonly flags: readonly Flag[];
@@ -21,7 +21,7 @@ export type Grammar = {
   readonly commands: readonly {
     readonly name: string;
     readonly what: string;
-    readonly takes: readonly Named[];
+    readonly takes: readonly ArgumentKind[];
     readonly takesRest: boolean;
     readonly flags: readonly Flag[];
   }[];
@@ -31,18 +31,18 @@ export type Grammar = {
 export type Candidate = { readonly word: string; readonly what?: string };
 
 /** Candidates that have to be listed from the API server. */
-export type Asked = Exclude<Named, 'new'> | 'namespaces';
+export type RemoteCandidates = Exclude<ArgumentKind, 'new'> | 'namespaces';
 
 export type Completion = {
-  readonly candidates: readonly Candidate[] | Asked | 'files';
+  readonly candidates: readonly Candidate[] | RemoteCandidates | 'files';
   /** The cluster named earlier on the line, which restricts the snapshot candidates. */
   readonly cluster?: string | undefined;
   /** The flags typed so far, by long name. They select the API server to query. */
   readonly given: Readonly<Record<string, string>>;
 };
 
-type Read = {
-  readonly places: readonly string[];
+type ParsedWords = {
+  readonly positionals: readonly string[];
   readonly given: Readonly<Record<string, string>>;
   /** The flag whose value comes next. */
   readonly open: Flag | undefined;
@@ -50,8 +50,8 @@ type Read = {
 
 const longName = ({ names }: Flag): string => (names.at(-1) ?? '').replace(/^--/, '');
 
-const readWords = (words: readonly string[], flags: readonly Flag[]): Read => {
-  const places: string[] = [];
+const parseWords = (words: readonly string[], flags: readonly Flag[]): ParsedWords => {
+  const positionals: string[] = [];
   const given: Record<string, string> = {};
   let open: Flag | undefined;
   for (const word of words) {
@@ -64,27 +64,27 @@ const readWords = (words: readonly string[], flags: readonly Flag[]): Read => {
       if (flag?.takesValue === true && value === undefined) open = flag;
       else if (flag !== undefined && value !== undefined) given[longName(flag)] = value;
     } else {
-      places.push(word);
+      positionals.push(word);
     }
   }
-  return { places, given, open };
+  return { positionals, given, open };
 };
 
-const ofValue = (flag: Flag): Completion['candidates'] => {
+const flagValueCandidates = (flag: Flag): Completion['candidates'] => {
   if (flag.choices !== undefined) return flag.choices.map((word) => ({ word }));
   const name = longName(flag);
   return name === 'namespace' ? 'namespaces' : name === 'kubeconfig' ? 'files' : [];
 };
 
 /** etcdctl commands have one or two words. */
-const ofEtcdctl = (before: readonly string[]): Candidate[] => {
+const etcdctlCandidates = (before: readonly string[]): Candidate[] => {
   const next = ETCDCTL_COMMANDS.map((name) => name.split(' ')).flatMap((words) =>
     before.every((word, at) => words[at] === word) ? (words[before.length] ?? []) : [],
   );
   return [...new Set(next)].map((word) => ({ word }));
 };
 
-const beginsWith = (words: readonly string[], begin: readonly string[]): boolean =>
+const startsWithWords = (words: readonly string[], begin: readonly string[]): boolean =>
   begin.every((word, at) => words[at] === word);
 
 /** The next word of each command that starts with `before`. Each group is listed once. */
@@ -93,39 +93,40 @@ const nextWords = ({ commands, groups }: Grammar, before: readonly string[]): Ca
   for (const { name, what } of commands) {
     const words = name.split(' ');
     const word = words[before.length];
-    if (word !== undefined && beginsWith(words, before)) {
+    if (word !== undefined && startsWithWords(words, before)) {
       found.set(word, words.length > before.length + 1 ? (groups[word] ?? '') : what);
     }
   }
   return [...found].map(([word, what]) => ({ word, what }));
 };
 
-const everything = (grammar: Grammar, words: readonly string[]): Completion => {
+const allCandidates = (grammar: Grammar, words: readonly string[]): Completion => {
   const before = words.slice(0, -1);
   const typed = words.at(-1) ?? '';
   const end = before.indexOf('--');
   const all = [...grammar.flags, ...grammar.commands.flatMap(({ flags }) => flags)];
-  const { places, given, open } = readWords(end < 0 ? before : before.slice(0, end), all);
-  const command = grammar.commands.find(({ name }) => beginsWith(places, name.split(' ')));
-  if (end >= 0) return { given, candidates: command?.takesRest === true ? ofEtcdctl(before.slice(end + 1)) : [] };
-  if (open !== undefined) return { given, candidates: ofValue(open) };
+  const { positionals, given, open } = parseWords(end < 0 ? before : before.slice(0, end), all);
+  const command = grammar.commands.find(({ name }) => startsWithWords(positionals, name.split(' ')));
+  if (end >= 0)
+    return { given, candidates: command?.takesRest === true ? etcdctlCandidates(before.slice(end + 1)) : [] };
+  if (open !== undefined) return { given, candidates: flagValueCandidates(open) };
   if (typed.startsWith('-')) {
     const flags = [...(command?.flags ?? []), ...grammar.flags];
     return { given, candidates: flags.map((flag) => ({ word: `--${longName(flag)}`, what: flag.what })) };
   }
-  if (command === undefined) return { given, candidates: nextWords(grammar, places) };
-  const names = places.slice(command.name.split(' ').length);
+  if (command === undefined) return { given, candidates: nextWords(grammar, positionals) };
+  const names = positionals.slice(command.name.split(' ').length);
   const next = command.takes[names.length] ?? 'new';
   return { given, candidates: next === 'new' ? [] : next, cluster: names[0] };
 };
 
-export const completionOf = (grammar: Grammar, words: readonly string[]): Completion => {
-  const { candidates, ...rest } = everything(grammar, words);
-  return { ...rest, candidates: typeof candidates === 'string' ? candidates : beginning(candidates, words) };
+export const computeCompletion = (grammar: Grammar, words: readonly string[]): Completion => {
+  const { candidates, ...rest } = allCandidates(grammar, words);
+  return { ...rest, candidates: typeof candidates === 'string' ? candidates : filterByPrefix(candidates, words) };
 };
 
 /** Filters by the typed prefix, because not every shell does. */
-export const beginning = (candidates: readonly Candidate[], words: readonly string[]): Candidate[] =>
+export const filterByPrefix = (candidates: readonly Candidate[], words: readonly string[]): Candidate[] =>
   candidates.filter(({ word }) => word.startsWith(words.at(-1) ?? ''));
 
 /** The completion directives that control whether the shell also completes file names. */

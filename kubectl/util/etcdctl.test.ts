@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { callOf } from './etcdctl.ts';
+import { parseEtcdctlCall } from './etcdctl.ts';
 
-const call = (line: string, mayWrite = false) => callOf(line.split(' '), mayWrite, 'demo');
+const call = (line: string, mayWrite = false) => parseEtcdctlCall(line.split(' '), mayWrite, 'demo');
 const refusal = (line: string, mayWrite = false): string => {
   const found = call(line, mayWrite);
   return 'refused' in found ? found.refused : '';
@@ -11,7 +11,7 @@ const refusal = (line: string, mayWrite = false): string => {
 describe('an etcdctl command', () => {
   it('that only reads is passed through unchanged', () => {
     const words = ['get', '/', '--prefix', '-w', 'json'];
-    assert.deepEqual(callOf(words, false, 'demo'), {
+    assert.deepEqual(parseEtcdctlCall(words, false, 'demo'), {
       args: words,
       isEndless: false,
       readsInput: false,
@@ -76,9 +76,12 @@ describe('an etcdctl command', () => {
 
 it('only the unknown member that the operator reports can be removed, and only with --write', () => {
   const isAllowed = (line: string, mayWrite: boolean): boolean =>
-    !('refused' in callOf(line.split(' '), mayWrite, 'demo', 'f1'));
+    !('refused' in parseEtcdctlCall(line.split(' '), mayWrite, 'demo', 'f1'));
   assert.ok(isAllowed('member remove f1', true));
-  assert.match(JSON.stringify(callOf(['member', 'remove', 'f1'], false, 'demo', 'f1')), /refused.*add --write/);
+  assert.match(
+    JSON.stringify(parseEtcdctlCall(['member', 'remove', 'f1'], false, 'demo', 'f1')),
+    /refused.*add --write/,
+  );
   for (const line of ['member remove a1', 'member remove f1 a1', 'member promote f1'])
     assert.ok(!isAllowed(line, true), line);
 });

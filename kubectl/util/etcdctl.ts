@@ -5,21 +5,21 @@
  */
 
 /** `endless` commands run until they are interrupted. */
-type Use = 'reads' | 'writes' | 'endless' | { readonly instead: (cluster: string) => string };
+type CommandPolicy = 'reads' | 'writes' | 'endless' | { readonly instead: (cluster: string) => string };
 
-const instead = (text: string): Use => ({ instead: (cluster) => text.replaceAll('NAME', cluster) });
+const instead = (text: string): CommandPolicy => ({ instead: (cluster) => text.replaceAll('NAME', cluster) });
 
-const BY_ITSELF = 'The operator does this automatically';
-const PASSWORDS = instead(
+const AUTOMATIC = 'The operator does this automatically';
+const USE_SPEC_AUTH = instead(
   'Authentication is configured in the EtcdCluster: set spec.auth.enabled (docs/guides/tls.md#password-authentication)',
 );
-const VERSION = instead(
+const USE_SPEC_VERSION = instead(
   'Set spec.version in the EtcdCluster, and the operator starts or cancels the downgrade (docs/guides/upgrading-etcd.md#roll-back)',
 );
-const FULL = `${BY_ITSELF} once enough keys are deleted and their history is compacted (docs/runbooks/database-full.md#writes-are-refused)`;
+const DISARM_ADVICE = `${AUTOMATIC} once enough keys are deleted and their history is compacted (docs/runbooks/database-full.md#writes-are-refused)`;
 
 /** How each command is handled. Only listed commands run, because an unknown one may be dangerous. */
-const COMMANDS: Readonly<Record<string, Use>> = {
+const COMMANDS: Readonly<Record<string, CommandPolicy>> = {
   get: 'reads',
   version: 'reads',
   help: 'reads',
@@ -56,23 +56,23 @@ const COMMANDS: Readonly<Record<string, Use>> = {
   'user passwd': 'writes',
   'user revoke-role': 'writes',
 
-  'alarm disarm': instead(FULL),
-  'auth disable': PASSWORDS,
-  'auth enable': PASSWORDS,
+  'alarm disarm': instead(DISARM_ADVICE),
+  'auth disable': USE_SPEC_AUTH,
+  'auth enable': USE_SPEC_AUTH,
   defrag: instead(
-    `${BY_ITSELF} when a database is full. To defragment earlier, run kubectl etcd defrag (docs/runbooks/database-full.md#defragment)`,
+    `${AUTOMATIC} when a database is full. To defragment earlier, run kubectl etcd defrag (docs/runbooks/database-full.md#defragment)`,
   ),
-  'downgrade cancel': VERSION,
-  'downgrade enable': VERSION,
-  'downgrade validate': VERSION,
+  'downgrade cancel': USE_SPEC_VERSION,
+  'downgrade enable': USE_SPEC_VERSION,
+  'downgrade validate': USE_SPEC_VERSION,
   'member add': instead('To add members: kubectl scale etcdcluster NAME --replicas=N'),
-  'member promote': instead(`${BY_ITSELF} once the new member has caught up`),
+  'member promote': instead(`${AUTOMATIC} once the new member has caught up`),
   'member remove': instead(
     'To replace a member: kubectl etcd replace MEMBER. To scale down: kubectl scale etcdcluster NAME --replicas=N',
   ),
-  'member update': instead(`${BY_ITSELF} when the address of a member changes`),
+  'member update': instead(`${AUTOMATIC} when the address of a member changes`),
   'move-leader': instead(
-    `${BY_ITSELF} before it restarts the leader, and when you cordon its node. At other times: kubectl etcd lead MEMBER`,
+    `${AUTOMATIC} before it restarts the leader, and when you cordon its node. At other times: kubectl etcd lead MEMBER`,
   ),
   'snapshot restore': instead('Create an EtcdRestore (docs/guides/restore.md)'),
   'snapshot save': instead(
@@ -81,12 +81,13 @@ const COMMANDS: Readonly<Record<string, Use>> = {
 };
 
 /** Flags that would override the plugin's connection settings or expose a password to other processes. */
-const CONNECTION =
+const CONNECTION_FLAGS =
   /^(-d|--(endpoints|cacert|cert|key|user|password|discovery-srv|discovery-srv-name|insecure-[a-z-]+))(=|$)/;
 
-const ROOT = 'The root user is managed by the operator. Its password is in the Secret that spec.auth references';
+const ROOT_IS_MANAGED =
+  'The root user is managed by the operator. Its password is in the Secret that spec.auth references';
 
-export type Call =
+export type EtcdctlCall =
   | { readonly refused: string }
   | {
       readonly args: readonly string[];
@@ -101,10 +102,10 @@ export type Call =
     };
 
 /** Why this change to users or roles is refused. Undefined if it is allowed. */
-const userProblem = (command: string, args: readonly string[]): string | undefined => {
+const validateUserCommand = (command: string, args: readonly string[]): string | undefined => {
   const [user = ''] = args.filter((arg) => !arg.startsWith('-'));
   if (/^(user (add|delete|passwd|revoke-role)|role (delete|revoke-permission))$/.test(command) && user === 'root') {
-    return `${ROOT}.`;
+    return `${ROOT_IS_MANAGED}.`;
   }
   return command === 'user add' && (user.includes(':') || args.some((arg) => arg.startsWith('--new-user-password')))
     ? 'Other processes can read a password on the command line. Pass it on stdin instead: … user add NAME < FILE'
@@ -119,46 +120,57 @@ export const ETCDCTL_COMMANDS: readonly string[] = Object.keys(COMMANDS).filter(
 /**
  * etcdctl also accepts abbreviations such as `memb rem`. They are refused because the table matches only full words.
  */
-const unknown = (command: string): string =>
+const unsupportedMessage = (command: string): string =>
   command === ''
     ? 'Specify an etcdctl command after --, for example: kubectl etcd ctl NAME -- get / --prefix --keys-only.'
     : `etcdctl ${command} is not supported. Start with the full name of a command and put flags after it. Supported commands: ${ETCDCTL_COMMANDS.join(', ')}.`;
 
-const problem = (command: string, args: readonly string[], mayWrite: boolean, cluster: string): string | undefined => {
-  const use = Object.hasOwn(COMMANDS, command) ? COMMANDS[command] : undefined;
-  if (use === undefined) return unknown(command);
-  if (typeof use === 'object') return `etcdctl ${command} would interfere with the operator. ${use.instead(cluster)}.`;
-  const connection = args.find((arg) => CONNECTION.test(arg))?.split('=')[0];
+const validateCommand = (
+  command: string,
+  args: readonly string[],
+  mayWrite: boolean,
+  cluster: string,
+): string | undefined => {
+  const policy = Object.hasOwn(COMMANDS, command) ? COMMANDS[command] : undefined;
+  if (policy === undefined) return unsupportedMessage(command);
+  if (typeof policy === 'object')
+    return `etcdctl ${command} would interfere with the operator. ${policy.instead(cluster)}.`;
+  const connection = args.find((arg) => CONNECTION_FLAGS.test(arg))?.split('=')[0];
   if (connection !== undefined) return `Omit ${connection}: this command connects and authenticates automatically.`;
   if (args.includes('--write')) return 'Put --write before --, because it is not an etcdctl flag.';
-  if (use === 'writes' && !mayWrite) return addWrite(command, cluster);
-  return userProblem(command, args);
+  if (policy === 'writes' && !mayWrite) return writeRequiredMessage(command, cluster);
+  return validateUserCommand(command, args);
 };
 
-const addWrite = (command: string, cluster: string): string =>
+const writeRequiredMessage = (command: string, cluster: string): string =>
   `etcdctl ${command} modifies the cluster. To allow that, add --write: kubectl etcd ctl ${cluster} --write -- …`;
 
 /**
  * Validates the etcdctl arguments in `words`. `removable` is the ID of an unknown member that the operator leaves for
  * the user to remove.
  */
-export const callOf = (words: readonly string[], mayWrite: boolean, cluster: string, removable?: string): Call => {
+export const parseEtcdctlCall = (
+  words: readonly string[],
+  mayWrite: boolean,
+  cluster: string,
+  removable?: string,
+): EtcdctlCall => {
   const [first = '', second = ''] = words;
   const isGroup = Object.keys(COMMANDS).some((name) => name.startsWith(`${first} `));
   const command = isGroup ? `${first} ${second}` : first;
   const start = isGroup ? 2 : 1;
   const end = words.indexOf('--');
   const rest = words.slice(start, end < 0 ? undefined : end);
-  const isLeftToPerson = command === 'member remove' && words.length === 3 && words[2] === removable;
-  if (isLeftToPerson && !mayWrite) return { refused: addWrite(command, cluster) };
-  const refused = isLeftToPerson ? undefined : problem(command.trim(), rest, mayWrite, cluster);
+  const removesUnknownMember = command === 'member remove' && words.length === 3 && words[2] === removable;
+  if (removesUnknownMember && !mayWrite) return { refused: writeRequiredMessage(command, cluster) };
+  const refused = removesUnknownMember ? undefined : validateCommand(command.trim(), rest, mayWrite, cluster);
   if (refused !== undefined) return { refused };
-  const asksPassword = /^user (add|passwd)$/.test(command) && !rest.includes('--no-password');
+  const needsPassword = /^user (add|passwd)$/.test(command) && !rest.includes('--no-password');
   return {
     // etcdctl prompts for the password on a terminal by default, but its Pod has none.
-    args: asksPassword ? [...words.slice(0, start), '--interactive=false', ...words.slice(start)] : words,
+    args: needsPassword ? [...words.slice(0, start), '--interactive=false', ...words.slice(start)] : words,
     isEndless: COMMANDS[command] === 'endless',
-    readsInput: asksPassword || ['put', 'txn', 'watch'].includes(command),
-    readsPassword: asksPassword,
+    readsInput: needsPassword || ['put', 'txn', 'watch'].includes(command),
+    readsPassword: needsPassword,
   };
 };

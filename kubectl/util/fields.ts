@@ -5,11 +5,11 @@ type Json = Readonly<Record<string, unknown>>;
 export const isRecord = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 export const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
-export const isText = (value: unknown): value is string => typeof value === 'string';
+export const isString = (value: unknown): value is string => typeof value === 'string';
 export const isNumber = (value: unknown): value is number => typeof value === 'number';
 export const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean';
 /** A resource quantity such as `500m`, `1` or `0.5`. */
-export const isQuantity = (value: unknown): value is string | number => isText(value) || isNumber(value);
+export const isQuantity = (value: unknown): value is string | number => isString(value) || isNumber(value);
 
 /** `{}`, `[]`, an empty string and null are equivalent to an absent field. */
 const isEmpty = (value: unknown): boolean =>
@@ -30,25 +30,25 @@ export type Fields = {
   rest(): readonly string[];
 };
 
-export const fieldsOf = (manifest: unknown): Fields => {
-  const asked = new Set<string>();
+export const trackFields = (manifest: unknown): Fields => {
+  const requested = new Set<string>();
   const taken = new Set<string>();
   const valueAt = (path: string): unknown =>
     path.split('.').reduce<unknown>((value, key) => (isRecord(value) ? value[key] : undefined), manifest);
-  const below = (value: unknown, path: string): string[] => {
+  const untakenPaths = (value: unknown, path: string): string[] => {
     if (taken.has(path) || isEmpty(value)) return [];
-    if (!isRecord(value) || !(path === '' || [...asked].some((one) => one.startsWith(`${path}.`)))) return [path];
-    return Object.entries(value).flatMap(([key, part]) => below(part, path === '' ? key : `${path}.${key}`));
+    if (!isRecord(value) || !(path === '' || [...requested].some((one) => one.startsWith(`${path}.`)))) return [path];
+    return Object.entries(value).flatMap(([key, part]) => untakenPaths(part, path === '' ? key : `${path}.${key}`));
   };
   return {
     take: (path, is) => {
-      asked.add(path);
+      requested.add(path);
       const value = valueAt(path);
       if (isEmpty(value) || !is(value)) return undefined;
       taken.add(path);
       return value;
     },
     has: (path) => valueAt(path) !== undefined,
-    rest: () => below(manifest, ''),
+    rest: () => untakenPaths(manifest, ''),
   };
 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { stringify } from 'yaml';
-import { objectWithoutSecrets, textWithoutSecrets } from './redact.ts';
+import { redactObject, redactText } from './redact.ts';
 
 const KEY = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj';
 const JWT = 'eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhZG1pbiJ9.c2lnbmF0dXJlLW9mLXRoZS10b2tlbg';
@@ -57,8 +57,8 @@ describe('redacted output', () => {
   for (const text of HOSTILE) {
     it(`omits the secret in: ${text.slice(0, 60).replaceAll('\n', ' ')}`, () => {
       assert.match(text, SECRET);
-      assert.doesNotMatch(textWithoutSecrets(text), SECRET);
-      assert.doesNotMatch(stringify(objectWithoutSecrets({ status: { message: text } })), SECRET);
+      assert.doesNotMatch(redactText(text), SECRET);
+      assert.doesNotMatch(stringify(redactObject({ status: { message: text } })), SECRET);
     });
   }
 
@@ -72,7 +72,7 @@ describe('redacted output', () => {
       args: ['--password', 'hunter2', '--user', 'hunter2', '--token=hunter2', '--data-dir', '/kept-too'],
     };
     const cut = stringify(
-      objectWithoutSecrets({
+      redactObject({
         metadata: {
           name: 'demo',
           managedFields: [{ manager: 'hunter2' }],
@@ -102,12 +102,12 @@ describe('redacted output', () => {
       's3://night/demo/with-keys-65b62da4.db',
       'https://demo-0-x7k2p.demo.team-a.svc:2379',
     ]) {
-      assert.equal(textWithoutSecrets(text), text);
+      assert.equal(redactText(text), text);
     }
     const reference = {
       spec: { auth: { rootCredentialsSecretRef: { name: 'root' } }, replicas: 3, secretName: 'tls' },
     };
-    assert.deepEqual(objectWithoutSecrets(reference), reference);
+    assert.deepEqual(redactObject(reference), reference);
   });
 
   it('is computed quickly for adversarial input', () => {
@@ -130,7 +130,7 @@ describe('redacted output', () => {
       '-',
     ];
     const began = performance.now();
-    for (const part of parts) textWithoutSecrets(part.repeat(400_000 / part.length));
+    for (const part of parts) redactText(part.repeat(400_000 / part.length));
     // This takes under a second, whereas catastrophic backtracking would take minutes.
     assert.ok(performance.now() - began < 30_000);
   });

@@ -8,23 +8,23 @@
 import { REASONS } from '../../api/reasons.ts';
 import { isRecord } from './fields.ts';
 
-const CUT = '[cut]';
+const REDACTED = '[cut]';
 
 const SECRET_WORDS =
   'passw(?:or)?d|passphrase|(?<![a-z])pass(?![a-z])|pwd|secret|token|api[-_]?key|access[-_]?key|private[-_]?key|credential|signature|authorization|cookie|dsn';
 /** Suffixes of fields that only reference a secret, such as `secretName`. */
-const PLACES = 'names?|refs?|namespace|template|file|path|version|kind|type';
+const REFERENCE_SUFFIXES = 'names?|refs?|namespace|template|file|path|version|kind|type';
 
 const HAS_SECRET_WORD = new RegExp(SECRET_WORDS, 'i');
-const ENDS_IN_PLACE = new RegExp(`(?:${PLACES})$`, 'i');
+const HAS_REFERENCE_SUFFIX = new RegExp(`(?:${REFERENCE_SUFFIXES})$`, 'i');
 
-const isPlace = (name: string): boolean => ENDS_IN_PLACE.test(name);
-const isSecret = (name: string): boolean => HAS_SECRET_WORD.test(name) && !isPlace(name);
+const isReference = (name: string): boolean => HAS_REFERENCE_SUFFIX.test(name);
+const isSecret = (name: string): boolean => HAS_SECRET_WORD.test(name) && !isReference(name);
 
 /** Condition reasons that look like secret names, as in `SecretMissing: …`. */
 const REASON = Object.keys(REASONS).filter(isSecret).join('|');
 
-const NAME = `(?!(?:${REASON}):)(?=[\\w.-]{0,60}?(?:${SECRET_WORDS}))[\\w.-]{1,200}(?<!${PLACES})`;
+const NAME = `(?!(?:${REASON}):)(?=[\\w.-]{0,60}?(?:${SECRET_WORDS}))[\\w.-]{1,200}(?<!${REFERENCE_SUFFIXES})`;
 /** JSON nested in a JSON string has backslashes before its quotes. */
 const QUOTE = '\\\\{0,8}["\']';
 /** A list, an object, a quoted string that may be unterminated, or a word. */
@@ -59,17 +59,17 @@ const SENTENCE = new RegExp(
  * Matches "log in with password …". Only quotes, digits or symbols distinguish a password from an ordinary next word.
  */
 const NEXT_WORD = /((?:password|passphrase) )(?:\\{0,8}["'`][^\n]{1,4000}|(?=\S{0,99}[\d!@#$%^&*_+])\S{1,4000})/gi;
-const WEB_TOKEN = /(?<!\w)eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g;
+const JWT = /(?<!\w)eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g;
 const LONG_WORD = /[\w+/-]{32,}={0,2}/g;
 
 /**
  * Redacts the user info and the query, which may be a signature. A password may contain @, and an image digest follows
  * one.
  */
-const urlWithoutSecrets = (rest: string): string => {
+const redactUrl = (rest: string): string => {
   const [, host = rest] = /^.*@(?!sha256:)(.*)$/.exec(rest) ?? [];
-  const shown = host.includes('?') ? `${host.slice(0, host.indexOf('?'))}?${CUT}` : host;
-  return host === rest ? shown : `${CUT}@${shown}`;
+  const shown = host.includes('?') ? `${host.slice(0, host.indexOf('?'))}?${REDACTED}` : host;
+  return host === rest ? shown : `${REDACTED}@${shown}`;
 };
 
 /** Keys and tokens mix digits with lowercase and uppercase letters, whereas hashes and names do not. */
@@ -77,44 +77,44 @@ const isOpaque = (word: string): boolean =>
   word.split(/[-_/+]/).some((part) => /[a-z]/.test(part) && /[A-Z]/.test(part) && /\d/.test(part));
 
 /** Redacts text that may span many lines, such as a log. */
-export const textWithoutSecrets = (text: string): string =>
+export const redactText = (text: string): string =>
   text
     .replace(PEM, `[cut: $1]`)
-    .replace(URL_TEXT, (_, scheme: string, rest: string) => `${scheme}${urlWithoutSecrets(rest)}`)
-    .replace(HEADER, `$1${CUT}`)
-    .replace(SCHEME, `$1${CUT}`)
-    .replace(PAIR, `$1${CUT}`)
-    .replace(FLAG, `$1${CUT}`)
-    .replace(VARIABLE, `$1${CUT}`)
-    .replace(LOGIN, `$1${CUT}`)
-    .replace(SENTENCE, `$1${CUT}`)
-    .replace(NEXT_WORD, `$1${CUT}`)
-    .replace(WEB_TOKEN, CUT)
-    .replace(LONG_WORD, (word) => (isOpaque(word) ? CUT : word));
+    .replace(URL_TEXT, (_, scheme: string, rest: string) => `${scheme}${redactUrl(rest)}`)
+    .replace(HEADER, `$1${REDACTED}`)
+    .replace(SCHEME, `$1${REDACTED}`)
+    .replace(PAIR, `$1${REDACTED}`)
+    .replace(FLAG, `$1${REDACTED}`)
+    .replace(VARIABLE, `$1${REDACTED}`)
+    .replace(LOGIN, `$1${REDACTED}`)
+    .replace(SENTENCE, `$1${REDACTED}`)
+    .replace(NEXT_WORD, `$1${REDACTED}`)
+    .replace(JWT, REDACTED)
+    .replace(LONG_WORD, (word) => (isOpaque(word) ? REDACTED : word));
 
 /** Dropped fields: one repeats the whole object as a string, and the other only records field ownership. */
-const LEFT_OUT = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration']);
+const DROPPED_FIELDS = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration']);
 
 /** A flag whose value is the next item of a list. */
-const awaitsSecret = (item: unknown): boolean =>
+const isSecretFlag = (item: unknown): boolean =>
   typeof item === 'string' && /^--?[\w-]+$/.test(item) && (isSecret(item) || item.endsWith('user'));
 
 /**
  * Redacts a Kubernetes object. The values of environment variables and headers are always redacted, because their names
  * are not a reliable indicator.
  */
-export const objectWithoutSecrets = (value: unknown, name = '', isWithin = false): unknown => {
-  const isHidden = isSecret(name) || (isWithin && !isPlace(name));
-  if (typeof value === 'string') return isHidden ? CUT : textWithoutSecrets(value);
+export const redactObject = (value: unknown, name = '', isWithin = false): unknown => {
+  const isHidden = isSecret(name) || (isWithin && !isReference(name));
+  if (typeof value === 'string') return isHidden ? REDACTED : redactText(value);
   if (Array.isArray(value)) {
-    return value.map((one, at) => (awaitsSecret(value[at - 1]) ? CUT : objectWithoutSecrets(one, name, isWithin)));
+    return value.map((one, at) => (isSecretFlag(value[at - 1]) ? REDACTED : redactObject(one, name, isWithin)));
   }
   if (!isRecord(value)) return value;
-  const shown = Object.entries(value).filter(([key]) => !LEFT_OUT.has(key));
+  const shown = Object.entries(value).filter(([key]) => !DROPPED_FIELDS.has(key));
   return Object.fromEntries(
     shown.map(([key, one]) => [
-      textWithoutSecrets(key),
-      key === 'value' && 'name' in value ? CUT : objectWithoutSecrets(one, key, isHidden),
+      redactText(key),
+      key === 'value' && 'name' in value ? REDACTED : redactObject(one, key, isHidden),
     ]),
   );
 };

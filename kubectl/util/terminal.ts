@@ -1,6 +1,6 @@
 /**
  * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
- * {@link plain}.
+ * {@link sanitize}.
  */
 import { plainText } from '../../api/plain-text.ts';
 
@@ -15,7 +15,7 @@ export type Page = {
 
 const CODES: Readonly<Record<Tone, string>> = { good: '32', warn: '33', bad: '31', dim: '2', bold: '1' };
 
-export const paint = (page: Page, tone: Tone | undefined, text: string): string =>
+export const colourize = (page: Page, tone: Tone | undefined, text: string): string =>
   page.colours && tone !== undefined && text !== '' ? `\u001b[${CODES[tone]}m${text}\u001b[0m` : text;
 
 const MAX_LENGTH = 4_000;
@@ -24,11 +24,13 @@ const MAX_LENGTH = 4_000;
  * Returns a copy in which every string is a single line without control characters. Otherwise anyone who can write one
  * of the cluster's objects could clear the reader's terminal or forge output lines.
  */
-export const plain = <T>(value: T): T => {
+export const sanitize = <T>(value: T): T => {
   if (typeof value === 'string') return plainText(value, MAX_LENGTH) as T;
-  if (Array.isArray(value)) return value.map(plain) as T;
+  if (Array.isArray(value)) return value.map(sanitize) as T;
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), plain(one)])) as T;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), sanitize(one)]),
+  ) as T;
 };
 
 /** Wraps text between words. A word longer than a line is not split, so that it can be copied. */
@@ -53,15 +55,15 @@ export const sections = (...parts: readonly (readonly string[])[]): string =>
     .map((lines) => lines.join('\n'))
     .join('\n\n');
 
-const NARROWEST = 40;
+const MIN_WIDTH = 40;
 
 /** A label with one or more paragraphs beside it. */
 export const labelled = (page: Page, label: string, paragraphs: readonly string[], tone?: Tone): string[] => {
   const column = 12;
-  const lines = paragraphs.flatMap((text) => wrap(text, Math.max(page.width - column, NARROWEST)));
+  const lines = paragraphs.flatMap((text) => wrap(text, Math.max(page.width - column, MIN_WIDTH)));
   return lines.map((line, index) => {
     const head = (index === 0 ? label : '').padEnd(column);
-    return `${index === 0 ? paint(page, 'bold', head) : head}${paint(page, tone, line)}`.trimEnd();
+    return `${index === 0 ? colourize(page, 'bold', head) : head}${colourize(page, tone, line)}`.trimEnd();
   });
 };
 
@@ -73,14 +75,14 @@ const textOf = (cell: Cell): string => (typeof cell === 'string' ? cell : cell.t
 export const table = (page: Page, head: readonly string[], rows: readonly (readonly Cell[])[]): string[] => {
   const widths = head.map((title, at) => Math.max(title.length, ...rows.map((row) => textOf(row[at] ?? '').length)));
   const before = widths.slice(0, -1).reduce((sum, width) => sum + width + 2, 0);
-  const room = Math.max(page.width - before, NARROWEST);
+  const available = Math.max(page.width - before, MIN_WIDTH);
   const line = (cells: readonly Cell[], tone?: Tone): string =>
     cells
       .map((cell, at) => {
         const text = textOf(cell);
         const isLast = at === head.length - 1;
-        const shown = isLast && text.length > room ? `${text.slice(0, room - 1)}…` : text;
-        const painted = paint(page, typeof cell === 'string' ? tone : cell.tone, shown);
+        const shown = isLast && text.length > available ? `${text.slice(0, available - 1)}…` : text;
+        const painted = colourize(page, typeof cell === 'string' ? tone : cell.tone, shown);
         return isLast ? painted : painted + ' '.repeat((widths[at] ?? 0) + 2 - text.length);
       })
       .join('')
@@ -115,7 +117,7 @@ export const ago = (now: number, time: string | undefined): string | undefined =
 };
 
 /** Formats a time relative to now, as `in 5 min` or `2 h ago`. */
-export const distance = (now: number, time: string): string => {
+export const formatRelative = (now: number, time: string): string => {
   const left = Date.parse(time) - now;
   return left > 0 ? `in ${duration(left)}` : `${duration(-left)} ago`;
 };
@@ -124,7 +126,7 @@ export const distance = (now: number, time: string): string => {
  * Appends the relative time to each timestamp in a text. The operator writes UTC, which is hard to convert during an
  * incident.
  */
-export const withDistances = (now: number, text: string): string =>
+export const withRelativeTimes = (now: number, text: string): string =>
   text.replaceAll(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) =>
-    Number.isNaN(Date.parse(time)) ? time : `${time} (${distance(now, time)})`,
+    Number.isNaN(Date.parse(time)) ? time : `${time} (${formatRelative(now, time)})`,
   );

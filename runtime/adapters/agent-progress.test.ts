@@ -3,20 +3,20 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { askProgress } from './agent-progress.ts';
+import { fetchProgress } from './agent-progress.ts';
 
 const { signal } = new AbortController();
 const GOOD = JSON.stringify({ bytes: '5', expected: '10', bytesPerSecond: '2' });
 
 /** A generous deadline for responses that are immediate unless the machine is busy. */
-const PATIENT_MS = 60_000;
+const LONG_DEADLINE_MS = 60_000;
 
-const askedOf = async (listener: RequestListener, deadlineMs = PATIENT_MS) => {
+const fetchFrom = async (listener: RequestListener, deadlineMs = LONG_DEADLINE_MS) => {
   const server = createServer(listener).listen(0, '127.0.0.1');
   await once(server, 'listening');
   try {
     const { port } = server.address() as AddressInfo;
-    return await askProgress(`http://127.0.0.1:${port}/progress`, signal, deadlineMs);
+    return await fetchProgress(`http://127.0.0.1:${port}/progress`, signal, deadlineMs);
   } finally {
     server.closeAllConnections();
     server.close();
@@ -24,13 +24,13 @@ const askedOf = async (listener: RequestListener, deadlineMs = PATIENT_MS) => {
 };
 
 test("parses the agent's progress", async () => {
-  const progress = await askedOf((_, response) => response.end(GOOD));
+  const progress = await fetchFrom((_, response) => response.end(GOOD));
   assert.deepEqual(progress, { bytes: 5n, expected: 10n, bytesPerSecond: 2n });
 });
 
 test('does not follow a redirect, which could point at any address that the controller can reach', async () => {
   const paths: (string | undefined)[] = [];
-  const progress = await askedOf(({ url }, response) => {
+  const progress = await fetchFrom(({ url }, response) => {
     paths.push(url);
     if (url === '/progress') response.writeHead(302, { location: '/elsewhere' });
     response.end(GOOD);
@@ -49,17 +49,18 @@ test('aborts an endless response at the size limit, and a trickling one at the d
     };
     more();
   };
-  assert.equal(await askedOf(endless), undefined);
+  assert.equal(await fetchFrom(endless), undefined);
   // Allows for the two socket buffers. Without the limit, the server would send for a full minute.
   assert.ok(sent < 32 * 1024 * 1024, `${sent} bytes`);
   const drip: RequestListener = (_, response) => {
     const timer = setInterval(() => response.write(' '), 50);
     response.on('close', () => clearInterval(timer));
   };
-  assert.equal(await askedOf(drip, 200), undefined);
+  assert.equal(await fetchFrom(drip, 200), undefined);
 });
 
 test('ignores a number that is too large for a status', async () => {
-  const told = (bytes: unknown) => askedOf((_, response) => response.end(JSON.stringify({ bytes, expected: '1' })));
-  for (const bytes of ['9'.repeat(500), '-1', 5, null]) assert.equal(await told(bytes), undefined);
+  const fetchWithBytes = (bytes: unknown) =>
+    fetchFrom((_, response) => response.end(JSON.stringify({ bytes, expected: '1' })));
+  for (const bytes of ['9'.repeat(500), '-1', 5, null]) assert.equal(await fetchWithBytes(bytes), undefined);
 });

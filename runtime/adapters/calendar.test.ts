@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { timesOf } from './calendar.ts';
+import { computeScheduleTimes } from './calendar.ts';
 
 const around = (schedule: string, timeZone: string | undefined, now: string): (string | undefined)[] => {
-  const times = timesOf(schedule, timeZone, Date.parse(now));
+  const times = computeScheduleTimes(schedule, timeZone, Date.parse(now));
   assert.ok(!('invalid' in times), JSON.stringify(times));
   return [times.before, times.last, times.next].map((one) => (one === undefined ? one : new Date(one).toISOString()));
 };
@@ -43,7 +43,7 @@ describe('cron schedule times', () => {
   });
 
   test('reports an invalid or never-matching schedule along with the expected format', () => {
-    for (const [schedule, zone, words] of [
+    for (const [schedule, zone, pattern] of [
       ['61 * * * *', undefined, /^schedule "61 \* \* \* \*" is invalid \(Invalid value for minute: 61\): use five/],
       ['* * * *', undefined, /^schedule .* is invalid .*: use five fields/],
       ['* * * * * *', undefined, /^schedule .* is invalid .*: use five fields/],
@@ -51,9 +51,9 @@ describe('cron schedule times', () => {
       ['0 0 31 2 *', undefined, /^schedule "0 0 31 2 \*" never matches a date/],
       ['2026-01-01T00:00:00', undefined, /never matches a date/],
     ] as const) {
-      const times = timesOf(schedule, zone, Date.parse('2026-11-30T12:00:00Z'));
-      assert.match('invalid' in times ? times.invalid : 'valid', words, `${schedule} ${zone}`);
+      const times = computeScheduleTimes(schedule, zone, Date.parse('2026-11-30T12:00:00Z'));
+      assert.match('invalid' in times ? times.invalid : 'valid', pattern, `${schedule} ${zone}`);
     }
-    assert.ok('next' in timesOf('0 0 29 2 *', undefined, Date.parse('2026-11-30T12:00:00Z')), 'in 2028');
+    assert.ok('next' in computeScheduleTimes('0 0 29 2 *', undefined, Date.parse('2026-11-30T12:00:00Z')), 'in 2028');
   });
 });

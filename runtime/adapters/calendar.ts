@@ -12,13 +12,13 @@ const isTimeZone = (name: string): boolean => {
   }
 };
 
-export const timesOf = (schedule: string, timeZone: string | undefined, now: Instant): Times => {
+export const computeScheduleTimes = (schedule: string, timeZone: string | undefined, now: Instant): Times => {
   if (timeZone !== undefined && !isTimeZone(timeZone)) {
     return {
       invalid: `unknown timeZone ${JSON.stringify(timeZone)}: use a name such as Europe/Berlin, or omit it for UTC`,
     };
   }
-  const written = `schedule ${JSON.stringify(schedule)}`;
+  const label = `schedule ${JSON.stringify(schedule)}`;
   try {
     const cron = new Cron(schedule, { timezone: timeZone ?? 'Etc/UTC', paused: true, mode: '5-part' });
     // `previousRuns` excludes the given time. Add a millisecond so that a timer that fires exactly on schedule sees the
@@ -26,12 +26,12 @@ export const timesOf = (schedule: string, timeZone: string | undefined, now: Ins
     const [last, before] = cron.previousRuns(2, new Date(now + 1));
     const next = cron.nextRun(new Date(now));
     // For example February 31. Report it, or the user would wait for backups that never run.
-    if (next === null) return { invalid: `${written} never matches a date` };
+    if (next === null) return { invalid: `${label} never matches a date` };
     return { last: last?.getTime(), before: before?.getTime(), next: next.getTime() };
   } catch (error) {
     const why = error instanceof Error ? error.message.replace(/^Cron\w+: /, '') : String(error);
     return {
-      invalid: `${written} is invalid (${why}): use five fields, such as "30 2 * * *" for 02:30 every day`,
+      invalid: `${label} is invalid (${why}): use five fields, such as "30 2 * * *" for 02:30 every day`,
     };
   }
 };

@@ -24,9 +24,9 @@ import { otlpTracing } from './otel/otlp-tracing.ts';
 import { peers } from './peers.ts';
 import { createS3Store } from './s3/s3-store.ts';
 
-const root = issue({ subject: 'root', authority: true });
-const intermediate = issue({ subject: 'team', issuer: root, authority: true });
-const sibling = issue({ subject: 'other team', issuer: root, authority: true });
+const root = issue({ subject: 'root', isCA: true });
+const intermediate = issue({ subject: 'team', issuer: root, isCA: true });
+const sibling = issue({ subject: 'other team', issuer: root, isCA: true });
 const leaf = issue({
   subject: 'server',
   issuer: intermediate,
@@ -84,7 +84,7 @@ const read = (access: KubeAccess): Promise<unknown> =>
 const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<unknown>>> = {
   'the etcd client': async (t, ca) => {
     await using stub = await Stub.listen('127.0.0.1', served);
-    stub.answer = () => ({ grpcStatus: 0, body: header });
+    stub.respond = () => ({ grpcStatus: 0, body: header });
     const client = createMemberClient({ url: stub.url, tls: { ca: Buffer.from(ca), serverName: 'localhost' } });
     t.after(() => client.close());
     await client.alarms({ deadlineMs: 60_000 });
@@ -97,7 +97,7 @@ const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<u
   'the Kubernetes client in a Pod': async (t, ca) => read(await accessInPod(t, ca)),
   'the HTTP/2 connection for watches': async (t, ca) => {
     const { shared } = await (await accessInPod(t, ca)).credentials();
-    assert.equal((await (await shared?.get('/', {}))?.answer)?.statusCode, 200);
+    assert.equal((await (await shared?.get('/', {}))?.response)?.statusCode, 200);
   },
   'the Kubernetes client with a kubeconfig': async (t, ca) =>
     read(await accessByKubeconfig(t, ca, await httpsServer(t))),
@@ -132,12 +132,12 @@ const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<u
     t.after(() => {
       for (const name of Object.keys(env)) delete process.env[name];
     });
-    const troubles: string[] = [];
-    const tracing = otlpTracing({ resource: {}, version: '1', onTrouble: (message) => troubles.push(message) });
+    const errors: string[] = [];
+    const tracing = otlpTracing({ resource: {}, version: '1', onError: (message) => errors.push(message) });
     const ids = { traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7' };
     tracing.open({ ...ids, name: 'AddMember', startMs: 1, attributes: {} }).end(2, {});
     await tracing.close();
-    if (requests === 0) throw new Error(troubles.join('; '));
+    if (requests === 0) throw new Error(errors.join('; '));
   },
 };
 

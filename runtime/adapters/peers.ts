@@ -12,7 +12,11 @@ const codeOf = (error: unknown): string => (error instanceof Error && 'code' in 
  * The names that a Pod in `namespace` would look up for `host`, given its search domains. Undefined if `resolvConf` is
  * not a Pod's.
  */
-export const namesTried = (resolvConf: string, host: string, namespace: string): readonly string[] | undefined => {
+export const expandSearchDomains = (
+  resolvConf: string,
+  host: string,
+  namespace: string,
+): readonly string[] | undefined => {
   const [own = '', ...others] = /^search\s+(.*\S)/m.exec(resolvConf)?.[1]?.split(/\s+/) ?? [];
   const [services] = others;
   if (services?.startsWith('svc.') !== true || !own.endsWith(`.${services}`)) return undefined;
@@ -22,7 +26,7 @@ export const namesTried = (resolvConf: string, host: string, namespace: string):
 
 /** Avoids `dns.lookup`, which cannot be cancelled, so one tenant's slow lookups would delay everyone else's. */
 const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) => {
-  const names = namesTried(await readFile('/etc/resolv.conf', { encoding: 'utf8', signal }), host, namespace);
+  const names = expandSearchDomains(await readFile('/etc/resolv.conf', { encoding: 'utf8', signal }), host, namespace);
   if (names === undefined || isIP(host) !== 0) return false;
   const resolver = new Resolver();
   const cancel = (): void => resolver.cancel();
@@ -32,8 +36,8 @@ const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) =>
     return false;
   } catch (error) {
     const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
-    const unanswered = errors.find((one) => codeOf(one) !== NOTFOUND && codeOf(one) !== NODATA);
-    if (unanswered !== undefined) throw unanswered;
+    const lookupError = errors.find((one) => codeOf(one) !== NOTFOUND && codeOf(one) !== NODATA);
+    if (lookupError !== undefined) throw lookupError;
     return true;
   } finally {
     signal.removeEventListener('abort', cancel);

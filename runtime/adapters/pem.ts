@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { plainText } from '../../api/plain-text.ts';
 
 /** The message states which limit was exceeded. */
-export class TooLarge extends Error {
+export class LimitExceededError extends Error {
   override readonly name = 'LimitExceededError';
 }
 
@@ -31,27 +31,27 @@ const keyProblem = ({ asymmetricKeyType: type, asymmetricKeyDetails: details = {
   return exponent > MAX_EXPONENT ? `an RSA key with an exponent of ${exponent.toString(2).length} bits` : undefined;
 };
 
-/** Throws {@link TooLarge}, or OpenSSL's error if a certificate cannot be parsed. */
-export const certificatesIn = (pem: string, most: number): X509Certificate[] => {
+/** Throws {@link LimitExceededError}, or OpenSSL's error if a certificate cannot be parsed. */
+export const parseCertificates = (pem: string, maxCount: number): X509Certificate[] => {
   const found: X509Certificate[] = [];
   for (const [block] of pem.matchAll(BLOCK)) {
-    if (found.length === most) throw new TooLarge(`it exceeds the limit of ${most} certificates`);
+    if (found.length === maxCount) throw new LimitExceededError(`it exceeds the limit of ${maxCount} certificates`);
     const certificate = new X509Certificate(block);
     const problem = keyProblem(certificate.publicKey);
     if (problem !== undefined) {
       const subject = plainText(certificate.subject ?? '', 100);
-      throw new TooLarge(`certificate ${found.length + 1} (${subject}) has ${problem}; ${ALLOWED}`);
+      throw new LimitExceededError(`certificate ${found.length + 1} (${subject}) has ${problem}; ${ALLOWED}`);
     }
     found.push(certificate);
   }
   return found;
 };
 
-/** Throws {@link TooLarge}, or OpenSSL's error, which could contain details of the key. */
-export const privateKeyIn = (pem: string): KeyObject => {
+/** Throws {@link LimitExceededError}, or OpenSSL's error, which could contain details of the key. */
+export const parsePrivateKey = (pem: string): KeyObject => {
   const key = createPrivateKey(Buffer.from(pem, 'latin1'));
   const problem = keyProblem(key);
-  if (problem !== undefined) throw new TooLarge(`it is ${problem}; ${ALLOWED}`);
+  if (problem !== undefined) throw new LimitExceededError(`it is ${problem}; ${ALLOWED}`);
   return key;
 };
 

@@ -12,8 +12,8 @@ const secret = (data: Record<string, string>, type = 'kubernetes.io/tls'): Secre
   data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
 });
 
-const begun = Date.now();
-const root = issue({ subject: 'root', authority: true, notAfter: 100 * HOUR });
+const startedAt = Date.now();
+const root = issue({ subject: 'root', isCA: true, notAfter: 100 * HOUR });
 const leaf = issue({
   subject: 'leaf',
   issuer: root,
@@ -32,12 +32,12 @@ describe('reading a TLS Secret', () => {
     assert.deepEqual(observed.leaf?.usages, ['serverAuth']);
     assert.equal(observed.leaf?.keyMatches, true);
     assert.equal(observed.leaf?.trustedBy, observed.authorities[0]?.fingerprint);
-    assert.ok(Math.abs((observed.leaf?.notAfter ?? 0) - begun - HOUR) < 60_000);
+    assert.ok(Math.abs((observed.leaf?.notAfter ?? 0) - startedAt - HOUR) < 60_000);
     assert.match(observed.leaf?.issuer ?? '', /root/);
   });
 
   test('takes intermediate certificates from tls.crt, and uses the earliest expiry in the chain', () => {
-    const middle = issue({ subject: 'middle', issuer: root, authority: true, notAfter: HOUR / 2 });
+    const middle = issue({ subject: 'middle', issuer: root, isCA: true, notAfter: HOUR / 2 });
     const own = issue({ subject: 'leaf', issuer: middle });
     const both = readTlsSecret(
       secret({ ...good, 'tls.crt': own.certificate + middle.certificate, 'tls.key': own.key }),
@@ -49,19 +49,19 @@ describe('reading a TLS Secret', () => {
   });
 
   test('does not accept another CA with the same name', () => {
-    const impostor = issue({ subject: 'root', authority: true });
+    const impostor = issue({ subject: 'root', isCA: true });
     assert.equal(readTlsSecret(secret({ ...good, 'ca.crt': impostor.certificate })).leaf?.trustedBy, undefined);
   });
 
   test('finds the right CA among several, as during a CA rotation', () => {
-    const next = issue({ subject: 'next', authority: true });
+    const next = issue({ subject: 'next', isCA: true });
     const observed = readTlsSecret(secret({ ...good, 'ca.crt': next.certificate + root.certificate }));
     assert.equal(observed.authorities.length, 2);
     assert.equal(observed.leaf?.trustedBy, observed.authorities[1]?.fingerprint);
   });
 
   test("verifies a client certificate against another Secret's ca.crt, as members do", () => {
-    const clients = issue({ subject: 'clients', authority: true });
+    const clients = issue({ subject: 'clients', isCA: true });
     const client = issue({ subject: 'operator', issuer: clients, usages: [CLIENT_AUTH] });
     const own = secret({ 'tls.crt': client.certificate, 'tls.key': client.key });
     const authorities = secret({ 'ca.crt': clients.certificate });
@@ -116,7 +116,7 @@ const USUAL = Buffer.from([1, 0, 1]);
 
 describe('a malicious TLS Secret', () => {
   test('is rejected if it has deliberately slow keys', (t) => {
-    const slow = issue({ subject: 'slow', authority: true, rsa: { bits: 3_072, exponent: Buffer.alloc(384, 0x7f) } });
+    const slow = issue({ subject: 'slow', isCA: true, rsa: { bits: 3_072, exponent: Buffer.alloc(384, 0x7f) } });
     for (const data of [
       { ...good, 'ca.crt': slow.certificate.repeat(200) },
       { ...good, 'tls.crt': slow.certificate },
@@ -130,7 +130,7 @@ describe('a malicious TLS Secret', () => {
       );
       assert.equal(checks, 0);
     }
-    const large = issue({ subject: 'large', authority: true, rsa: { bits: 16_384, exponent: USUAL } });
+    const large = issue({ subject: 'large', isCA: true, rsa: { bits: 16_384, exponent: USUAL } });
     assert.match(
       measured(t, { ...good, 'ca.crt': large.certificate }).observed.tooLarge ?? '',
       /an RSA key of 16384 bits/,
@@ -138,25 +138,25 @@ describe('a malicious TLS Secret', () => {
   });
 
   test('is rejected if an entry has too many certificates or bytes', (t) => {
-    for (const [data, words] of [
+    for (const [data, text] of [
       [{ ...good, 'ca.crt': root.certificate.repeat(201) }, /^ca\.crt: it exceeds the limit of 200 certificates/],
       [{ ...good, 'tls.crt': leaf.certificate.repeat(11) }, /^tls\.crt: it exceeds the limit of 10 certificates/],
       [{ ...good, 'ca.crt': 'x'.repeat(600_000) }, /^ca\.crt: it is 586 KiB, which exceeds the limit of 512 KiB/],
       [{ ...good, 'tls.key': 'x'.repeat(600_000) }, /^tls\.key: it is 586 KiB, which exceeds the limit of 32 KiB/],
     ] as const) {
       const { observed, checks } = measured(t, data);
-      assert.match(observed.tooLarge ?? '', words);
+      assert.match(observed.tooLarge ?? '', text);
       assert.equal(checks, 0);
     }
   });
 
   test("causes few signature verifications, however many CAs have the issuer's name", (t) => {
-    const namesakes = Array.from({ length: 200 }, () => issue({ subject: 'root', authority: true }).certificate);
-    const between = Array.from({ length: 9 }, () => issue({ subject: 'root', authority: true }).certificate);
+    const sameNameCAs = Array.from({ length: 200 }, () => issue({ subject: 'root', isCA: true }).certificate);
+    const between = Array.from({ length: 9 }, () => issue({ subject: 'root', isCA: true }).certificate);
     const { observed, checks } = measured(t, {
       ...good,
       'tls.crt': leaf.certificate + between.join(''),
-      'ca.crt': namesakes.join(''),
+      'ca.crt': sameNameCAs.join(''),
     });
     assert.equal(observed.tooLarge, undefined);
     assert.equal(observed.leaf?.trustedBy, undefined);
@@ -166,11 +166,10 @@ describe('a malicious TLS Secret', () => {
 
 describe('a corporate CA bundle', () => {
   test('may contain many CAs with large keys, and text between them', () => {
-    const words = `# A corporate CA\n${'        Data: ab:cd\n'.repeat(200)}`;
+    const text = `# A corporate CA\n${'        Data: ab:cd\n'.repeat(200)}`;
     const others = Array.from(
       { length: 80 },
-      (_, i) =>
-        words + issue({ subject: `ca ${i}`, authority: true, rsa: { bits: 4_096, exponent: USUAL } }).certificate,
+      (_, i) => text + issue({ subject: `ca ${i}`, isCA: true, rsa: { bits: 4_096, exponent: USUAL } }).certificate,
     );
     const observed = readTlsSecret(secret({ ...good, 'ca.crt': others.join('') + root.certificate }));
     assert.equal(observed.tooLarge, undefined);

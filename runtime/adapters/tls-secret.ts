@@ -10,16 +10,22 @@ import { present } from '../../api/present.ts';
 import type { ObservedCA, ObservedLeaf, ObservedSecret } from '../core/cluster/trust.ts';
 import { MAX_CAS, MAX_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';
-import { certificatesIn, normalizeCertificates, normalizePrivateKey, privateKeyIn, TooLarge } from './pem.ts';
+import {
+  LimitExceededError,
+  normalizeCertificates,
+  normalizePrivateKey,
+  parseCertificates,
+  parsePrivateKey,
+} from './pem.ts';
 import { chainProblem, parseProblem } from './x509-rules.ts';
 
 const KEYS = ['tls.crt', 'tls.key', 'ca.crt'] as const;
 type Key = (typeof KEYS)[number];
 
 /** Maximum chain length in `tls.crt`, well above that of real chains. */
-const DEEPEST = 10;
+const MAX_CHAIN_LENGTH = 10;
 /** Maximum number of CAs with the same subject to try for one certificate. Each costs a signature verification. */
-const MAX_NAMESAKES = 10;
+const MAX_ISSUER_CANDIDATES = 10;
 /** The total for all chains of one certificate, which is also Go's limit. */
 const MAX_SIGNATURE_CHECKS = 100;
 /** Subjects are truncated because they appear in messages. */
@@ -53,7 +59,7 @@ const dnsNames = ({ subjectAltName }: X509Certificate): string[] =>
   (subjectAltName ?? '').split(', ').flatMap((entry) => (entry.startsWith('DNS:') ? [entry.slice(4)] : []));
 
 /** The extended key usages that every certificate in the chain allows. */
-const usagesOf = (chain: readonly X509Certificate[]): ObservedLeaf['usages'] => {
+const allowedUsages = (chain: readonly X509Certificate[]): ObservedLeaf['usages'] => {
   // `keyUsage` is the Node.js name for the extended key usages. It is undefined if the certificate has none.
   const lists = chain
     .map(({ keyUsage }) => keyUsage as readonly string[] | undefined)
@@ -66,29 +72,29 @@ const usagesOf = (chain: readonly X509Certificate[]): ObservedLeaf['usages'] => 
 
 type Chain = readonly X509Certificate[];
 
-const startOf = (chain: Chain): number => Math.max(...chain.map(({ validFrom }) => instant(validFrom)));
-const endOf = (chain: Chain): number => Math.min(...chain.map(({ validTo }) => instant(validTo)));
+const chainNotBefore = (chain: Chain): number => Math.max(...chain.map(({ validFrom }) => instant(validFrom)));
+const chainNotAfter = (chain: Chain): number => Math.min(...chain.map(({ validTo }) => instant(validTo)));
 
 /**
  * Builds the chains from the leaf to a trusted CA, leaf first. There are several if a CA was renewed with the same key
  * or is cross-signed.
  */
-const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): readonly Chain[] => {
+const buildChains = (leaf: X509Certificate, intermediates: Chain, authorities: Chain): readonly Chain[] => {
   let checks = 0;
-  const issuersOf = (subject: X509Certificate, among: Chain): Chain =>
+  const findIssuers = (subject: X509Certificate, among: Chain): Chain =>
     checks >= MAX_SIGNATURE_CHECKS
       ? []
       : among
           .filter((one) => subject.checkIssued(one))
-          .slice(0, MAX_NAMESAKES)
+          .slice(0, MAX_ISSUER_CANDIDATES)
           .filter((one) => checks++ < MAX_SIGNATURE_CHECKS && subject.verify(one.publicKey));
   const extend = (chain: Chain, last: X509Certificate): readonly Chain[] => {
     if (authorities.some((one) => one.fingerprint256 === last.fingerprint256)) return [chain];
-    if (chain.length === DEEPEST) return [];
-    const unused = between.filter((one) => !chain.includes(one));
+    if (chain.length === MAX_CHAIN_LENGTH) return [];
+    const unused = intermediates.filter((one) => !chain.includes(one));
     return [
-      ...issuersOf(last, authorities).map((anchor) => [...chain, anchor]),
-      ...issuersOf(last, unused).flatMap((next) => extend([...chain, next], next)),
+      ...findIssuers(last, authorities).map((anchor) => [...chain, anchor]),
+      ...findIssuers(last, unused).flatMap((next) => extend([...chain, next], next)),
     ];
   };
   return extend([leaf], leaf);
@@ -99,13 +105,15 @@ const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): re
  */
 const bestChain = (chains: readonly Chain[]): { readonly path: Chain; readonly problem: string | undefined } =>
   chains
-    .slice(0, MAX_NAMESAKES)
+    .slice(0, MAX_ISSUER_CANDIDATES)
     .map((path) => ({ path, problem: chainProblem(path) }))
     .toSorted(
-      (a, b) => Number(a.problem !== undefined) - Number(b.problem !== undefined) || endOf(b.path) - endOf(a.path),
+      (a, b) =>
+        Number(a.problem !== undefined) - Number(b.problem !== undefined) ||
+        chainNotAfter(b.path) - chainNotAfter(a.path),
     )[0] ?? { path: [], problem: undefined };
 
-const observedAuthority = (certificate: X509Certificate): ObservedCA => ({
+const observeCA = (certificate: X509Certificate): ObservedCA => ({
   fingerprint: fingerprint(certificate),
   subject: oneLine(certificate.subject),
   notAfter: instant(certificate.validTo),
@@ -116,7 +124,7 @@ const observedAuthority = (certificate: X509Certificate): ObservedCA => ({
 type Problem = Pick<ObservedSecret, 'unreadable' | 'tooLarge'>;
 
 /** A key of the Secret has unusable content. */
-class Unusable extends Error {
+class UnusableEntryError extends Error {
   readonly problem: Problem;
   constructor(problem: Problem) {
     super(problem.tooLarge ?? problem.unreadable);
@@ -124,70 +132,70 @@ class Unusable extends Error {
   }
 }
 
-const problemOf = (key: Key, error: unknown): Problem => {
-  if (error instanceof TooLarge) return { unreadable: undefined, tooLarge: `${key}: ${error.message}` };
+const describeProblem = (key: Key, error: unknown): Problem => {
+  if (error instanceof LimitExceededError) return { unreadable: undefined, tooLarge: `${key}: ${error.message}` };
   // OpenSSL's message is dropped because it could contain details of the private key.
   if (key === 'tls.key') return { unreadable: 'tls.key: not an unencrypted PEM private key' };
   return { unreadable: `${key}: ${plainText(error instanceof Error ? error.message : String(error), 200)}` };
 };
 
-/** Throws {@link Unusable}. */
-const parsed = <T>(key: Key, text: string, mostKiB: number, parse: (text: string) => T): T => {
+/** Throws {@link UnusableEntryError}. */
+const parseEntry = <T>(key: Key, text: string, maxKiB: number, parse: (text: string) => T): T => {
   try {
     const kib = Math.ceil(text.length / 1024);
-    if (kib > mostKiB) throw new TooLarge(`it is ${kib} KiB, which exceeds the limit of ${mostKiB} KiB`);
+    if (kib > maxKiB) throw new LimitExceededError(`it is ${kib} KiB, which exceeds the limit of ${maxKiB} KiB`);
     return parse(text);
   } catch (error) {
-    throw new Unusable(problemOf(key, error));
+    throw new UnusableEntryError(describeProblem(key, error));
   }
 };
 
-const observedLeaf = (
+const observeLeaf = (
   leaf: X509Certificate,
-  between: readonly X509Certificate[],
+  intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
   key: KeyObject,
 ): ObservedLeaf => {
-  const chains = chainsOf(leaf, between, authorities);
+  const chains = buildChains(leaf, intermediates, authorities);
   const { path, problem } = bestChain(chains);
   const anchor = path.at(-1);
   const chain = path.length === 0 ? [leaf] : path;
   // The peer parses every certificate that it receives, even those that the chain does not need.
-  const rejected = [leaf, ...between].map(parseProblem).find((one) => one !== undefined) ?? problem;
+  const rejected = [leaf, ...intermediates].map(parseProblem).find((one) => one !== undefined) ?? problem;
   return {
     fingerprint: fingerprint(leaf),
     subject: oneLine(leaf.subject),
     issuer: oneLine(leaf.issuer),
-    notBefore: Math.min(...[chain, ...chains].map(startOf)),
-    notAfter: endOf(chain),
+    notBefore: Math.min(...[chain, ...chains].map(chainNotBefore)),
+    notAfter: chainNotAfter(chain),
     names: dnsNames(leaf),
-    usages: usagesOf(chain),
+    usages: allowedUsages(chain),
     keyMatches: leaf.checkPrivateKey(key),
     trustedBy: anchor === undefined ? undefined : fingerprint(anchor),
-    intermediates: between.map(fingerprint).join(),
+    intermediates: intermediates.map(fingerprint).join(),
     ...present({ rejected }),
   };
 };
 
 const readParts = (secret: Secret, from: Secret): ObservedSecret => {
-  const [certificateText, keyText, authorityText] = KEYS.map(
+  const [certificateText, keyText, caText] = KEYS.map(
     (key) => secretBytes(key === 'ca.crt' ? from : secret, key)?.toString('latin1') ?? '',
   ) as [string, string, string];
   // During a CA rotation, the controller's own copy also contains the previous CAs.
   const times = from.type === IN_USE_TYPE ? MAX_TRUSTED / MAX_CAS : 1;
-  const chain = parsed('tls.crt', certificateText, 64, (pem) => certificatesIn(pem, DEEPEST));
-  const authorities = parsed('ca.crt', authorityText, 512 * times, (pem) => certificatesIn(pem, MAX_CAS * times));
-  const key = parsed('tls.key', keyText, 32, (pem) => (pem === '' ? undefined : privateKeyIn(pem)));
-  const missing = KEYS.filter((_, at) => [certificateText, keyText, authorityText][at] === '');
+  const chain = parseEntry('tls.crt', certificateText, 64, (pem) => parseCertificates(pem, MAX_CHAIN_LENGTH));
+  const authorities = parseEntry('ca.crt', caText, 512 * times, (pem) => parseCertificates(pem, MAX_CAS * times));
+  const key = parseEntry('tls.key', keyText, 32, (pem) => (pem === '' ? undefined : parsePrivateKey(pem)));
+  const missing = KEYS.filter((_, at) => [certificateText, keyText, caText][at] === '');
   const nothing = { type: secret.type ?? 'Opaque', missing, unreadable: undefined, leaf: undefined, authorities: [] };
   if (missing.length > 0 || key === undefined) return nothing;
-  const [leaf, ...between] = chain;
+  const [leaf, ...intermediates] = chain;
   if (leaf === undefined) return { ...nothing, unreadable: 'tls.crt: no PEM certificate found' };
   if (authorities.length === 0) return { ...nothing, unreadable: 'ca.crt: no PEM certificate found' };
   return {
     ...nothing,
-    leaf: observedLeaf(leaf, between, authorities, key),
-    authorities: authorities.map(observedAuthority),
+    leaf: observeLeaf(leaf, intermediates, authorities, key),
+    authorities: authorities.map(observeCA),
     isNormalized: certificateText === normalizeCertificates(chain) && keyText === normalizePrivateKey(key, keyText),
   };
 };
@@ -196,7 +204,7 @@ const read = (secret: Secret, from: Secret): ObservedSecret => {
   try {
     return readParts(secret, from);
   } catch (error) {
-    if (!(error instanceof Unusable)) throw error;
+    if (!(error instanceof UnusableEntryError)) throw error;
     return { type: secret.type ?? 'Opaque', missing: [], leaf: undefined, authorities: [], ...error.problem };
   }
 };
@@ -205,14 +213,14 @@ const read = (secret: Secret, from: Secret): ObservedSecret => {
  * Memoized by Secret object, because every reconcile reads the same Secrets. The watch replaces cached objects and
  * never mutates them.
  */
-const readings = new WeakMap<Secret, { readonly from: Secret; readonly observed: ObservedSecret }>();
+const parsedSecrets = new WeakMap<Secret, { readonly from: Secret; readonly observed: ObservedSecret }>();
 
 /** The second argument is the Secret whose `ca.crt` must have signed the certificate, if it is a different one. */
 export const readTlsSecret = (secret: Secret, authorities: Secret = secret): ObservedSecret => {
-  const present = readings.get(secret);
+  const present = parsedSecrets.get(secret);
   if (present?.from === authorities) return present.observed;
   const observed = read(secret, authorities);
-  readings.set(secret, { from: authorities, observed });
+  parsedSecrets.set(secret, { from: authorities, observed });
   return observed;
 };
 
@@ -223,7 +231,7 @@ export const readTlsSecret = (secret: Secret, authorities: Secret = secret): Obs
 export const normalizedKeyPair = (secret: Secret): Readonly<Record<'tls.crt' | 'tls.key', string>> => {
   const text = (key: Key): string => secretBytes(secret, key)?.toString('latin1') ?? '';
   return {
-    'tls.crt': btoa(normalizeCertificates(certificatesIn(text('tls.crt'), DEEPEST))),
-    'tls.key': btoa(normalizePrivateKey(privateKeyIn(text('tls.key')), text('tls.key'))),
+    'tls.crt': btoa(normalizeCertificates(parseCertificates(text('tls.crt'), MAX_CHAIN_LENGTH))),
+    'tls.key': btoa(normalizePrivateKey(parsePrivateKey(text('tls.key')), text('tls.key'))),
   };
 };

@@ -4,12 +4,12 @@
  */
 
 import { present } from '../../api/present.ts';
-import { type RetentionRules, retained, type StoredSnapshot } from '../core/snapshots/retention.ts';
-import { artifactFolder, keyOfManifest, ManifestUnreadable, manifestKey } from '../core/store/manifest.ts';
+import { type RetentionRules, type StoredSnapshot, selectRetained } from '../core/snapshots/retention.ts';
+import { artifactDirectory, keyOfManifest, ManifestUnreadable, manifestKey } from '../core/store/manifest.ts';
 import type { SnapshotStore, StoreCall } from '../ports/snapshot-store.ts';
 import { readManifest } from './take-snapshot.ts';
 
-export type RetentionOrder = {
+export type RetentionRequest = {
   readonly schedule: string;
   readonly clusterUID: string;
   readonly namespace: string;
@@ -32,7 +32,7 @@ export type RetentionOutcome = {
   readonly error?: Error;
 };
 
-const MAX_CONCURRENT = 40;
+const MAX_DELETIONS = 40;
 /**
  * Maximum total length of the names in a report. Kubernetes truncates a termination message at 4096 bytes, and the
  * controller cannot parse a truncated report. The manifest and two long keys need the remaining space.
@@ -42,9 +42,13 @@ const MAX_NAMES_LENGTH = 1_200;
 type Found = StoredSnapshot & { readonly snapshot: string };
 
 /** Reads all of the cluster's manifests. An unreadable manifest is skipped, and its snapshot is not deleted. */
-const storedOf = async (store: SnapshotStore, folder: string, call: StoreCall): Promise<readonly Found[]> => {
+const listStoredSnapshots = async (
+  store: SnapshotStore,
+  directory: string,
+  call: StoreCall,
+): Promise<readonly Found[]> => {
   const sizes = new Map<string, bigint>();
-  for await (const { key, sizeBytes } of store.list(folder, call)) sizes.set(key, sizeBytes);
+  for await (const { key, sizeBytes } of store.list(directory, call)) sizes.set(key, sizeBytes);
   const found: Found[] = [];
   for (const listed of sizes.keys()) {
     const key = keyOfManifest(listed);
@@ -58,7 +62,7 @@ const storedOf = async (store: SnapshotStore, folder: string, call: StoreCall): 
         schedule,
         takenAt: Date.parse(takenAt),
         sizeBytes: BigInt(sizeBytes),
-        whole: sizes.get(key) === BigInt(sizeBytes),
+        complete: sizes.get(key) === BigInt(sizeBytes),
       });
     } catch (error) {
       if (!(error instanceof ManifestUnreadable)) throw error;
@@ -72,19 +76,19 @@ const storedOf = async (store: SnapshotStore, folder: string, call: StoreCall): 
  * The opposite order would leak the database, because snapshots are discovered by their manifests.
  */
 export const applyRetention = async (
-  order: RetentionOrder,
+  order: RetentionRequest,
   store: SnapshotStore,
   now: number,
   call: StoreCall = {},
 ): Promise<RetentionOutcome> => {
-  const stored = await storedOf(store, artifactFolder(order.prefix, order), call);
-  const { keep, remove } = retained(stored, order, order.rules, now);
+  const stored = await listStoredSnapshots(store, artifactDirectory(order.prefix, order), call);
+  const { keep, remove } = selectRetained(stored, order, order.rules, now);
   // Delete the oldest first, and only as many as fit in the report. The next snapshot's run deletes the rest.
   const nameOf = new Map(stored.map(({ key, snapshot }) => [key, snapshot]));
   let length = 0;
-  const going = remove
+  const toDelete = remove
     .toReversed()
-    .slice(0, MAX_CONCURRENT)
+    .slice(0, MAX_DELETIONS)
     .filter(({ key }) => {
       length += (nameOf.get(key) ?? key).length + 3;
       return length <= MAX_NAMES_LENGTH;
@@ -92,7 +96,7 @@ export const applyRetention = async (
   const removed: string[] = [];
   let error: Error | undefined;
   try {
-    for (const { key } of going) {
+    for (const { key } of toDelete) {
       await store.remove(key, call);
       removed.push(nameOf.get(key) ?? key);
       await store.remove(manifestKey(key), call);

@@ -11,7 +11,7 @@
  * therefore has its own key, which makes the chunk index safe as a nonce, and modifying the header changes the key.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
-import { inPieces } from '../adapters/in-pieces.ts';
+import { rechunk } from '../adapters/rechunk.ts';
 import type { SnapshotKey, SnapshotKeys } from './snapshot-keys.ts';
 
 const MAGIC = 'etcd-operator.cozystack.io/sealed/v1\n';
@@ -38,7 +38,7 @@ export class NotSealed extends Error {
 }
 
 /** An 11-byte chunk counter, followed by one byte that is 1 for the last chunk. */
-const nonceOf = (chunk: number, last: boolean): Buffer => {
+const buildNonce = (chunk: number, last: boolean): Buffer => {
   const nonce = Buffer.alloc(NONCE_BYTES);
   nonce.writeUIntBE(chunk, NONCE_BYTES - 7, 6);
   nonce[NONCE_BYTES - 1] = Number(last);
@@ -49,7 +49,7 @@ const chunkKey = (key: SnapshotKey, salt: Uint8Array, header: Uint8Array): Uint8
   new Uint8Array(hkdfSync('sha256', key.secret, salt, header, 32));
 
 /** @param name the object's file name; decryption succeeds only under this name */
-export async function* sealed(
+export async function* encryptStream(
   database: AsyncIterable<Uint8Array>,
   { key, name }: { readonly key: SnapshotKey; readonly name: string },
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -58,8 +58,8 @@ export async function* sealed(
   yield header;
   const secret = chunkKey(key, salt, header);
   let number = 0;
-  for await (const { bytes, last } of inPieces(database, CHUNK_BYTES, 1)) {
-    const cipher = createCipheriv(CIPHER, secret, nonceOf(number, last), { authTagLength: TAG_BYTES });
+  for await (const { bytes, last } of rechunk(database, CHUNK_BYTES, 1)) {
+    const cipher = createCipheriv(CIPHER, secret, buildNonce(number, last), { authTagLength: TAG_BYTES });
     yield cipher.update(bytes);
     cipher.final();
     yield cipher.getAuthTag();
@@ -74,7 +74,7 @@ type Header = {
   readonly salt: Uint8Array;
 };
 
-const headerOf = (bytes: Uint8Array): Header => {
+const parseHeader = (bytes: Uint8Array): Header => {
   const line = Buffer.from(bytes).toString('utf8').slice(MAGIC.length);
   let value: unknown;
   try {
@@ -100,7 +100,7 @@ const readHeader = async (source: AsyncIterator<Uint8Array>): Promise<{ header: 
       );
     }
     const end = observed.indexOf(0x0a, MAGIC.length);
-    if (end >= 0) return { header: headerOf(observed.subarray(0, end + 1)), rest: observed.subarray(end + 1) };
+    if (end >= 0) return { header: parseHeader(observed.subarray(0, end + 1)), rest: observed.subarray(end + 1) };
     if (observed.length > MAX_HEADER_LENGTH)
       throw new SealBroken('its header is unterminated: it was modified; use another snapshot');
     const next = await source.next();
@@ -113,13 +113,13 @@ const readHeader = async (source: AsyncIterator<Uint8Array>): Promise<{ header: 
   }
 };
 
-type Opening = {
+type DecryptOptions = {
   readonly keys: SnapshotKeys;
   /** The file name under which the object was found. Absent for a user's local copy, which may have any name. */
   readonly name?: string;
 };
 
-const keyFor = (header: Header, { keys, name }: Opening): Uint8Array => {
+const selectKey = (header: Header, { keys, name }: DecryptOptions): Uint8Array => {
   const key = keys.find(header.keyID);
   if (key === undefined) {
     throw new KeyMissing(
@@ -134,10 +134,10 @@ const keyFor = (header: Header, { keys, name }: Opening): Uint8Array => {
   return chunkKey(key, header.salt, header.bytes);
 };
 
-const openChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uint8Array): Uint8Array => {
+const decryptChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uint8Array): Uint8Array => {
   const end = piece.length - TAG_BYTES;
   if (end < 0) throw new SealBroken(`it ends in the middle of chunk ${number}: it was truncated; use another snapshot`);
-  const cipher = createDecipheriv(CIPHER, secret, nonceOf(number, last), { authTagLength: TAG_BYTES });
+  const cipher = createDecipheriv(CIPHER, secret, buildNonce(number, last), { authTagLength: TAG_BYTES });
   cipher.setAuthTag(piece.subarray(end));
   const opened = cipher.update(piece.subarray(0, end));
   try {
@@ -154,21 +154,21 @@ const openChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uin
  * Decrypts a stored database. Throws {@link KeyMissing}, {@link NotSealed} or {@link SealBroken}. Bytes yielded before
  * an error are authentic, but the database is complete only if the stream ends without an error.
  */
-export async function* unsealed(
+export async function* decryptStream(
   stored: AsyncIterable<Uint8Array>,
-  opening: Opening,
+  options: DecryptOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const source = stored[Symbol.asyncIterator]();
   try {
     const { header, rest } = await readHeader(source);
-    const secret = keyFor(header, opening);
+    const secret = selectKey(header, options);
     async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
       yield rest;
       yield* { [Symbol.asyncIterator]: () => source };
     }
     let number = 0;
-    for await (const { bytes, last } of inPieces(chunks(), CHUNK_BYTES + TAG_BYTES, 1)) {
-      yield openChunk(secret, number, last, bytes);
+    for await (const { bytes, last } of rechunk(chunks(), CHUNK_BYTES + TAG_BYTES, 1)) {
+      yield decryptChunk(secret, number, last, bytes);
       number += 1;
     }
   } finally {

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { manifestKey, manifestText, type SnapshotManifest } from '../core/store/manifest.ts';
-import { sealed } from './encryption.ts';
+import { encryptStream } from './encryption.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
-import { type SnapshotKey, type SnapshotKeys, snapshotKey } from './snapshot-keys.ts';
+import { parseSnapshotKey, type SnapshotKey, type SnapshotKeys } from './snapshot-keys.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'fetch-snapshot-'));
-after(() => rm(folder, { recursive: true, force: true }));
-const store = createFileStore({ root: folder, name: 'backups' });
+const directory = await mkdtemp(join(tmpdir(), 'fetch-snapshot-'));
+after(() => rm(directory, { recursive: true, force: true }));
+const store = createFileStore({ root: directory, name: 'backups' });
 let numbered = 0;
 
 const database = (pages: number): Buffer => {
@@ -24,7 +24,7 @@ const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes)
 const stored = async (bytes: Buffer, change?: Partial<SnapshotManifest> | 'none'): Promise<string> => {
   numbered += 1;
   const key = `${numbered}.db`;
-  await writeFile(join(folder, key), bytes);
+  await writeFile(join(directory, key), bytes);
   if (change === 'none') return key;
   const manifest: SnapshotManifest = {
     format: 1,
@@ -43,12 +43,12 @@ const stored = async (bytes: Buffer, change?: Partial<SnapshotManifest> | 'none'
     takenAt: '2026-11-30T12:00:00Z',
     ...change,
   };
-  await writeFile(join(folder, manifestKey(key)), manifestText(manifest));
+  await writeFile(join(directory, manifestKey(key)), manifestText(manifest));
   return key;
 };
 
 const fetched = async (key: string, version = '3.6.16', known: { sha256?: string; keys?: SnapshotKeys } = {}) => {
-  const work = join(folder, `work-${key}`);
+  const work = join(directory, `work-${key}`);
   const { keys, ...promised } = known;
   const source = { kind: 'pvc', claimName: 'backups', subPath: key } as const;
   const order = { source, version, ...promised };
@@ -60,7 +60,7 @@ const fetched = async (key: string, version = '3.6.16', known: { sha256?: string
 };
 
 type Change = {
-  readonly alter?: (whole: Buffer) => Buffer;
+  readonly alter?: (object: Buffer) => Buffer;
   readonly manifest?: Partial<SnapshotManifest> | 'none';
 };
 
@@ -107,9 +107,9 @@ describe('a snapshot fetched for a restore', () => {
       ],
       ['missing', 'absent.db', /NotFound: restore pvc:\/\/backups\/absent.db/],
     ];
-    for (const [what, key, words] of cases) {
+    for (const [what, key, pattern] of cases) {
       const { error, left } = await fetched(key);
-      assert.match(error ?? 'no error', words, what);
+      assert.match(error ?? 'no error', pattern, what);
       assert.deepEqual(left, [], what);
     }
   });
@@ -117,7 +117,7 @@ describe('a snapshot fetched for a restore', () => {
   test('is found only by its exact key, with specific errors for a directory or a manifest', async () => {
     const key = await stored(database(3));
     const found = async (subPath: string): Promise<string> => (await fetched(subPath)).error ?? 'no error';
-    await mkdir(join(folder, 'team-a'));
+    await mkdir(join(directory, 'team-a'));
     for (const wrong of ['team-a', 'team-a/', `${key}/x`, `pvc://backups/${key}`]) {
       assert.match(
         await found(wrong),
@@ -138,7 +138,7 @@ describe('a snapshot fetched for a restore', () => {
 
   test('is rejected if its manifest is unreadable', async () => {
     const key = await stored(database(4));
-    await writeFile(join(folder, manifestKey(key)), '{');
+    await writeFile(join(directory, manifestKey(key)), '{');
     assert.match((await fetched(key)).error ?? 'no error', /SnapshotDamaged: .*not JSON/);
   });
 
@@ -149,8 +149,8 @@ describe('a snapshot fetched for a restore', () => {
   });
 
   describe('if it is encrypted', () => {
-    const newKey = (): SnapshotKey => snapshotKey('key', randomBytes(32).toString('base64'));
-    const ring = (...keys: readonly SnapshotKey[]): SnapshotKeys => ({
+    const newKey = (): SnapshotKey => parseSnapshotKey('key', randomBytes(32).toString('base64'));
+    const keyring = (...keys: readonly SnapshotKey[]): SnapshotKeys => ({
       current: keys[0] as SnapshotKey,
       ids: keys.map(({ id }) => id),
       find: (id) => keys.find((key) => key.id === id),
@@ -158,20 +158,22 @@ describe('a snapshot fetched for a restore', () => {
     const storedEncrypted = async (
       bytes: Buffer,
       key: SnapshotKey,
-      { alter = (whole: Buffer) => whole, manifest }: Change = {},
+      { alter = (object: Buffer) => object, manifest }: Change = {},
     ): Promise<string> => {
       async function* one(): AsyncGenerator<Uint8Array> {
         yield bytes;
       }
       const name = `${numbered + 1}.db`;
-      const whole = alter(Buffer.concat(await Array.fromAsync(sealed(one(), { key, name }))));
-      return stored(whole, manifest ?? { encryption: { keyID: key.id } });
+      const object = alter(Buffer.concat(await Array.fromAsync(encryptStream(one(), { key, name }))));
+      return stored(object, manifest ?? { encryption: { keyID: key.id } });
     };
 
     test('is decrypted completely, with the key that its manifest names', async () => {
       const [old, current] = [newKey(), newKey()];
       const bytes = database(40);
-      const { result, work } = await fetched(await storedEncrypted(bytes, old), '3.6.16', { keys: ring(current, old) });
+      const { result, work } = await fetched(await storedEncrypted(bytes, old), '3.6.16', {
+        keys: keyring(current, old),
+      });
       assert.equal(result?.sha256, digest(bytes), 'the report has the SHA-256 of the decrypted file');
       assert.ok(bytes.equals(await readFile(join(work, 'snapshot.db'))));
     });
@@ -180,21 +182,21 @@ describe('a snapshot fetched for a restore', () => {
       const key = newKey();
       const bytes = database(5);
       const { result } = await fetched(await storedEncrypted(bytes, key, { manifest: 'none' }), '3.6.16', {
-        keys: ring(key),
+        keys: keyring(key),
       });
       assert.equal(result?.sha256, digest(bytes));
     });
 
     test('leaves no restorable file if the key is wrong or the object was replaced', async () => {
       const key = newKey();
-      const flip = (whole: Buffer): Buffer => {
-        whole[whole.length - 40] = (whole[whole.length - 40] ?? 0) ^ 1;
-        return whole;
+      const flip = (object: Buffer): Buffer => {
+        object[object.length - 40] = (object[object.length - 40] ?? 0) ^ 1;
+        return object;
       };
       const other = await storedEncrypted(database(3), key);
       const exchanged = `${++numbered}.db`;
-      await copyFile(join(folder, other), join(folder, exchanged));
-      await copyFile(join(folder, manifestKey(other)), join(folder, manifestKey(exchanged)));
+      await copyFile(join(directory, other), join(directory, exchanged));
+      await copyFile(join(directory, manifestKey(other)), join(directory, manifestKey(exchanged)));
       // Anyone who can replace an object can also replace its manifest, so each of these has a matching manifest.
       const cases: [string, string, SnapshotKeys | undefined, RegExp][] = [
         [
@@ -206,38 +208,38 @@ describe('a snapshot fetched for a restore', () => {
         [
           'another key',
           other,
-          ring(newKey()),
+          keyring(newKey()),
           /SnapshotKeyMissing: .*encrypted with key [0-9a-f]{16}, but the Secret has only/,
         ],
         [
           'one bit',
           await storedEncrypted(database(20), key, { alter: flip }),
-          ring(key),
+          keyring(key),
           /the object was modified or truncated/,
         ],
         [
           'truncated',
-          await storedEncrypted(database(20), key, { alter: (whole) => whole.subarray(0, 600) }),
-          ring(key),
+          await storedEncrypted(database(20), key, { alter: (object) => object.subarray(0, 600) }),
+          keyring(key),
           /the object was modified or truncated/,
         ],
         [
           'not encrypted',
           await stored(database(20)),
-          ring(key),
+          keyring(key),
           /SnapshotNotEncrypted: .*remove encryption from the source/,
         ],
         [
           'replaced by plaintext',
           await stored(database(20), { encryption: { keyID: key.id } }),
-          ring(key),
+          keyring(key),
           /SnapshotDamaged: .*its manifest records encryption .* replaced by another object/,
         ],
-        ['another snapshot with its manifest', exchanged, ring(key), /rename it back, or use another snapshot/],
+        ['another snapshot with its manifest', exchanged, keyring(key), /rename it back, or use another snapshot/],
       ];
-      for (const [what, name, keys, words] of cases) {
+      for (const [what, name, keys, pattern] of cases) {
         const { error, left } = await fetched(name, '3.6.16', keys === undefined ? {} : { keys });
-        assert.match(error ?? 'no error', words, what);
+        assert.match(error ?? 'no error', pattern, what);
         assert.match(error ?? '', /^Unrestorable/, what);
         assert.deepEqual(left, [], what);
       }

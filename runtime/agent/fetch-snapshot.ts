@@ -2,7 +2,7 @@
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareMinors } from '../../api/upgrade-path.ts';
-import { RESTORE_ORDER } from '../core/restore/seeding.ts';
+import { RESTORE_REQUEST_ENV } from '../core/restore/seeding.ts';
 import type { StoreLocation } from '../core/store/location.ts';
 import {
   fileNameOf,
@@ -13,15 +13,15 @@ import {
 } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
-import { digested } from './digested.ts';
-import { KeyMissing, NotSealed, SealBroken, unsealed } from './encryption.ts';
+import { withDigest } from './digest-stream.ts';
+import { decryptStream, KeyMissing, NotSealed, SealBroken } from './encryption.ts';
 import { openStore } from './open-store.ts';
-import { saveDatabase } from './saved-snapshot.ts';
-import { KeyUnusable, keysOf, type SnapshotKeys } from './snapshot-keys.ts';
+import { saveDatabase } from './save-snapshot.ts';
+import { KeyUnusable, loadKeysFor, type SnapshotKeys } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
 import { DatabaseDamaged } from './verified-database.ts';
 
-export type FetchOrder = {
+export type FetchRequest = {
   readonly source: StoreLocation;
   /** The etcd version that will run on the data, such as `3.6.16`. */
   readonly version: string;
@@ -74,7 +74,7 @@ export type Fetched = {
   readonly promisedKeys?: string;
 };
 
-const manifestOf = async (store: SnapshotStore, key: string): Promise<SnapshotManifest | undefined> => {
+const readManifestIfPresent = async (store: SnapshotStore, key: string): Promise<SnapshotManifest | undefined> => {
   if ((await store.find(manifestKey(key))) === undefined) return undefined;
   try {
     return await readManifest(store, key);
@@ -88,7 +88,7 @@ const manifestOf = async (store: SnapshotStore, key: string): Promise<SnapshotMa
  * Determines whether the object or the whole bucket is missing by reading the object, because the response to `find`
  * has no body to distinguish them.
  */
-const absence = async (store: SnapshotStore, key: string): Promise<StoreError> => {
+const explainNotFound = async (store: SnapshotStore, key: string): Promise<StoreError> => {
   try {
     for await (const _ of store.read(key)) break;
   } catch (error) {
@@ -107,7 +107,7 @@ const absence = async (store: SnapshotStore, key: string): Promise<StoreError> =
  * verified.
  */
 export const fetchSnapshot = async (
-  order: FetchOrder,
+  order: FetchRequest,
   store: SnapshotStore,
   work: string,
   /** Defaults to the mounted keys, if the source references any. */
@@ -115,7 +115,7 @@ export const fetchSnapshot = async (
 ): Promise<Fetched> => {
   const keys =
     mounted ??
-    (await keysOf(order.source).catch((error: unknown) => {
+    (await loadKeysFor(order.source).catch((error: unknown) => {
       throw error instanceof KeyUnusable ? new Unrestorable('SnapshotKeyUnusable', error.message) : error;
     }));
   const { key = '' } = storeOf(order.source);
@@ -128,8 +128,8 @@ export const fetchSnapshot = async (
   await rm(join(work, 'restored'), { recursive: true, force: true });
   await rm(join(work, 'opened'), { recursive: true, force: true });
   const stored = await store.find(key);
-  if (stored === undefined) throw await absence(store, key);
-  const manifest = await manifestOf(store, key);
+  if (stored === undefined) throw await explainNotFound(store, key);
+  const manifest = await readManifestIfPresent(store, key);
   if (manifest !== undefined) {
     if (String(stored.sizeBytes) !== manifest.sizeBytes) {
       throw new Unrestorable(
@@ -160,13 +160,13 @@ export const fetchSnapshot = async (
     );
   }
 
-  const promises = [
+  const expectedDigests = [
     ['its manifest', manifest?.sha256],
     ['its EtcdSnapshot', order.sha256],
   ] as const;
-  const object = digested(store.read(key));
-  const plain = keys === undefined ? object.bytes : unsealed(object.bytes, { keys, name: fileNameOf(key) });
-  const reasonOf = (error: unknown): Cause | undefined => {
+  const object = withDigest(store.read(key));
+  const plain = keys === undefined ? object.bytes : decryptStream(object.bytes, { keys, name: fileNameOf(key) });
+  const classifyError = (error: unknown): Cause | undefined => {
     if (error instanceof DatabaseDamaged || error instanceof SealBroken) return 'SnapshotDamaged';
     if (error instanceof KeyMissing) return 'SnapshotKeyMissing';
     if (!(error instanceof NotSealed)) return undefined;
@@ -175,21 +175,21 @@ export const fetchSnapshot = async (
   };
   const saved = await saveDatabase(plain, join(work, 'snapshot.db'), () => {
     const { sha256 } = object.summary();
-    for (const [where, promised] of promises) {
-      if (promised === undefined || promised === sha256) continue;
+    for (const [where, expected] of expectedDigests) {
+      if (expected === undefined || expected === sha256) continue;
       throw new Unrestorable(
         'SnapshotDamaged',
-        `${store.uri(key)} has SHA-256 ${sha256}, but ${where} records ${promised}: it was modified; use another snapshot`,
+        `${store.uri(key)} has SHA-256 ${sha256}, but ${where} records ${expected}: it was modified; use another snapshot`,
       );
     }
   }).catch((error: unknown) => {
-    const reason = reasonOf(error);
+    const reason = classifyError(error);
     if (reason === undefined) throw error;
-    const words =
+    const detail =
       error instanceof NotSealed && reason === 'SnapshotDamaged'
         ? `it is not encrypted, but its manifest records encryption with key ${manifest?.encryption?.keyID}: it was replaced by another object; use another snapshot`
         : (error as Error).message;
-    throw new Unrestorable(reason, `${store.uri(key)}: ${words}`);
+    throw new Unrestorable(reason, `${store.uri(key)}: ${detail}`);
   });
   return {
     revision: manifest?.revision ?? '0',
@@ -203,9 +203,9 @@ export const fetchSnapshot = async (
 };
 
 export const fetchCommand = async (work: string, result: string): Promise<Fetched> => {
-  const order = JSON.parse(process.env[RESTORE_ORDER] ?? 'null') as FetchOrder | null;
+  const order = JSON.parse(process.env[RESTORE_REQUEST_ENV] ?? 'null') as FetchRequest | null;
   if (order === null)
-    throw new Error(`${RESTORE_ORDER} is not set: this command runs only in a Pod that seeds a volume`);
+    throw new Error(`${RESTORE_REQUEST_ENV} is not set: this command runs only in a Pod that seeds a volume`);
   const store = await openStore(order.source);
   try {
     const fetched = await fetchSnapshot(order, store, work);

@@ -14,22 +14,22 @@ import { AGENT_PORT } from '../core/snapshots/snapshot-job.ts';
 import { STORE_MOUNT } from '../core/store/pvc.ts';
 import { KEYS_MOUNT } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
-import { copyData, sync } from './copied-data.ts';
-import { decryptFile } from './decrypted-file.ts';
+import { checkCommand } from './check-data.ts';
+import { copyData, sync } from './copy-data.ts';
+import { decryptFile } from './decrypt-file.ts';
 import { fetchCommand } from './fetch-snapshot.ts';
-import { checkCommand } from './opened-data.ts';
-import { placeData, wasPlaced } from './placed-data.ts';
-import { compareRestored, fetchToProve, reported } from './prove-snapshot.ts';
-import { saveSnapshot } from './saved-snapshot.ts';
+import { placeData, wasPlaced } from './place-data.ts';
+import { compareRestored, fetchToProve, runAndReport } from './prove-snapshot.ts';
+import { saveSnapshot } from './save-snapshot.ts';
 import { sendCommand } from './send-snapshot.ts';
 import { snapshotCommand } from './snapshot-command.ts';
 
 const RESULT = 'saved.json';
-const ASK_AGAIN_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** A large WAL takes minutes to replay. */
-const ANSWER_WITHIN_MS = 600_000;
+const STARTUP_TIMEOUT_MS = 600_000;
 
-const say = (what: object): void => {
+const printJson = (what: object): void => {
   process.stdout.write(`${JSON.stringify(what)}\n`);
 };
 
@@ -39,8 +39,8 @@ const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-const answerOf = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
-  const end = performance.now() + ANSWER_WITHIN_MS;
+const waitForLeader = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
+  const end = performance.now() + STARTUP_TIMEOUT_MS;
   for (;;) {
     try {
       const status = await client.status();
@@ -49,7 +49,7 @@ const answerOf = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => 
       if (performance.now() > end) throw error;
     }
     if (performance.now() > end) throw new Error('etcd is running on the copy but has no leader');
-    await pause(ASK_AGAIN_MS);
+    await pause(POLL_INTERVAL_MS);
   }
 };
 
@@ -63,7 +63,7 @@ program
   .requiredOption('--from <directory>', "the survivor's etcd data directory")
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .action(async ({ from, work }: { from: string; work: string }) => {
-    say({ copied: from, ...(await copyData(from, work)) });
+    printJson({ copied: from, ...(await copyData(from, work)) });
   });
 
 program
@@ -79,7 +79,7 @@ program
       ...(username === undefined || password === undefined ? {} : { auth: { username, password } }),
     });
     try {
-      const { revision, version, clusterId } = await answerOf(client);
+      const { revision, version, clusterId } = await waitForLeader(client);
       if (clusterId !== wanted) {
         throw new Error(
           `the data belongs to cluster ${clusterId}, not to the lost cluster ${wanted}, and cannot be used for recovery`,
@@ -88,7 +88,7 @@ program
       const saved = await saveSnapshot(client, join(work, 'snapshot.db'));
       const result = { revision: String(revision), version, ...saved };
       await writeFile(join(work, RESULT), JSON.stringify(result));
-      say({ saved: join(work, 'snapshot.db'), ...result });
+      printJson({ saved: join(work, 'snapshot.db'), ...result });
     } finally {
       client.close();
     }
@@ -101,8 +101,8 @@ program
   .action(async ({ work }: { work: string }) => {
     // The data has already been fetched and used. Fetching it again would fail needlessly if the store is now
     // unreachable.
-    if (await wasPlaced(work)) say({ fetched: 'before' });
-    else say({ fetched: await fetchCommand(work, RESULT) });
+    if (await wasPlaced(work)) printJson({ fetched: 'before' });
+    else printJson({ fetched: await fetchCommand(work, RESULT) });
   });
 
 program
@@ -111,7 +111,7 @@ program
   .requiredOption('--work <directory>', "directory on the node's disk where the data was restored")
   .requiredOption('--to <directory>', 'in-memory etcd data directory')
   .action(async ({ work, to }: { work: string; to: string }) => {
-    say({ placed: await placeData(work, to) });
+    printJson({ placed: await placeData(work, to) });
   });
 
 program
@@ -129,7 +129,7 @@ program
             createMemberClient({ url: endpoint, auth: { username, password: one } }),
           );
     try {
-      say({ opened: await checkCommand(work, RESULT, { client, roots }) });
+      printJson({ opened: await checkCommand(work, RESULT, { client, roots }) });
     } finally {
       for (const one of [client, ...roots]) one.close();
     }
@@ -172,7 +172,7 @@ program
   .requiredOption('--from <file>', 'the stored object')
   .requiredOption('--to <file>', 'the decrypted snapshot, which is created only after full verification')
   .action(async ({ keys, from, to }: { keys: string; from: string; to: string }) => {
-    say({ decrypted: to, ...(await decryptFile({ keys, from, to })) });
+    printJson({ decrypted: to, ...(await decryptFile({ keys, from, to })) });
   });
 
 program
@@ -185,7 +185,7 @@ program
   .description('download a snapshot for a restore test, and verify it against its manifest')
   .requiredOption('--work <directory>', 'scratch directory')
   .action(async ({ work }: { work: string }) => {
-    process.exitCode = await reported(() => fetchToProve(work));
+    process.exitCode = await runAndReport(() => fetchToProve(work));
   });
 
 program
@@ -194,7 +194,7 @@ program
   .requiredOption('--work <directory>', 'the directory that proof-fetch used')
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
   .action(async ({ work, endpoint }: { work: string; endpoint: string }) => {
-    process.exitCode = await reported(() => compareRestored(work, endpoint));
+    process.exitCode = await runAndReport(() => compareRestored(work, endpoint));
   });
 
 try {

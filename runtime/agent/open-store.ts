@@ -12,8 +12,8 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
   if (caBundleSecretRef !== undefined) {
     // Node.js reads this file at startup, but does not fail if it is missing.
     await access(STORE_CA).catch(() => {
-      const words = `Secret ${caBundleSecretRef.name} does not exist or has no key ca.crt`;
-      throw new StoreError('Unreachable', `trust ${endpoint}`, words);
+      const detail = `Secret ${caBundleSecretRef.name} does not exist or has no key ca.crt`;
+      throw new StoreError('Unreachable', `trust ${endpoint}`, detail);
     });
   }
   // Imported lazily, because the S3 client is most of the agent's code and a volume store does not need it.

@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../../api/present.ts';
 import { createMemberClient } from '../adapters/etcd/member-client.ts';
-import { HOPELESS } from '../core/snapshots/agent-job.ts';
-import { PROOF_ORDER, type ProofOrder, TOKEN_KEY } from '../core/snapshots/proof-job.ts';
+import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
+import { PROOF_REQUEST_ENV, type ProofRequest, TOKEN_KEY } from '../core/snapshots/proof-job.ts';
 import type { ProofReport } from '../core/snapshots/proof-plan.ts';
 import { ManifestUnreadable, manifestKey, parseManifest, type SnapshotManifest } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
-import { compareData } from './compared-data.ts';
+import { compareData } from './compare-data.ts';
 import { fetchSnapshot, Unrestorable } from './fetch-snapshot.ts';
-import { measureSpace } from './measured-space.ts';
+import { measureSpace } from './measure-space.ts';
 import { openStore } from './open-store.ts';
 import { readManifest } from './take-snapshot.ts';
 
@@ -25,7 +25,7 @@ const TERMINATION_LOG = '/dev/termination-log';
 const MANIFEST = 'manifest.json';
 
 /** A permanent error. Its name becomes the reason in the report. */
-class Final extends Error {
+class PermanentError extends Error {
   constructor(reason: string, message: string) {
     super(message);
     this.name = reason;
@@ -33,46 +33,50 @@ class Final extends Error {
 }
 
 /** Whether a retry would fail in the same way. */
-const isFinal = (error: unknown): boolean =>
-  error instanceof Final ||
+const isPermanent = (error: unknown): boolean =>
+  error instanceof PermanentError ||
   (error instanceof StoreError && ['NotFound', 'AccessDenied', 'BucketMissing', 'ClockSkew'].includes(error.reason));
 
-const reasonOf = (error: unknown): string =>
+const errorReason = (error: unknown): string =>
   error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
 
 /** Runs one step of a restore test, and writes its report or error to the termination message for the controller. */
-export const reported = async (step: () => Promise<ProofReport | undefined>): Promise<number> => {
+export const runAndReport = async (step: () => Promise<ProofReport | undefined>): Promise<number> => {
   const file = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
-  const say = async (report: ProofReport): Promise<void> => {
+  const writeReport = async (report: ProofReport): Promise<void> => {
     const text = JSON.stringify(report);
     process.stdout.write(`${text}\n`);
     await writeFile(file, text);
   };
   try {
     const report = await step();
-    if (report !== undefined) await say(report);
+    if (report !== undefined) await writeReport(report);
     return 0;
   } catch (error) {
     const message = (error instanceof Error ? error.message : String(error)).slice(0, 1_500);
-    await say({ done: false, reason: reasonOf(error), message });
-    return isFinal(error) ? HOPELESS : 1;
+    await writeReport({ done: false, reason: errorReason(error), message });
+    return isPermanent(error) ? PERMANENT_FAILURE_EXIT_CODE : 1;
   }
 };
 
 /** Reads the manifest and verifies that it is the one written when the snapshot was taken. */
-const manifestOf = async (order: ProofOrder, store: SnapshotStore, key: string): Promise<SnapshotManifest> => {
+const readVerifiedManifest = async (
+  order: ProofRequest,
+  store: SnapshotStore,
+  key: string,
+): Promise<SnapshotManifest> => {
   const manifest = await readManifest(store, key).catch((error: unknown) => {
     if (error instanceof StoreError && error.reason === 'NotFound') {
-      throw new Final(
+      throw new PermanentError(
         'NotFound',
         `the manifest of ${store.uri(key)} is missing, and a snapshot without a manifest cannot be used`,
       );
     }
     if (!(error instanceof ManifestUnreadable)) throw error;
-    throw new Final('SnapshotDamaged', `${store.uri(manifestKey(key))}: ${error.message}`);
+    throw new PermanentError('SnapshotDamaged', `${store.uri(manifestKey(key))}: ${error.message}`);
   });
   if (manifest.snapshotUID !== order.snapshotUID || manifest.sha256 !== order.sha256) {
-    throw new Final(
+    throw new PermanentError(
       'SnapshotDamaged',
       `the manifest of ${store.uri(key)} was modified: it records SHA-256 ${manifest.sha256}, but the stored snapshot had ${order.sha256}`,
     );
@@ -81,19 +85,22 @@ const manifestOf = async (order: ProofOrder, store: SnapshotStore, key: string):
 };
 
 /** Writes `snapshot.db`, the manifest and a token signing key to `work`. */
-export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: string): Promise<void> => {
+export const fetchProof = async (order: ProofRequest, store: SnapshotStore, work: string): Promise<void> => {
   const { key = '' } = storeOf(order.source);
-  const manifest = await manifestOf(order, store, key);
+  const manifest = await readVerifiedManifest(order, store, key);
   await mkdir(work, { recursive: true, mode: 0o700 });
   const { bavail, bsize } = await statfs(work);
   const needed = 2 * Number(manifest.sizeBytes);
   if (bavail * bsize < needed) {
-    throw new Final('NoRoom', `the restore test's volume has ${bavail * bsize} bytes free, but ${needed} are needed`);
+    throw new PermanentError(
+      'NoRoom',
+      `the restore test's volume has ${bavail * bsize} bytes free, but ${needed} are needed`,
+    );
   }
   try {
     await fetchSnapshot({ source: order.source, version: manifest.etcdVersion, sha256: order.sha256 }, store, work);
   } catch (error) {
-    if (error instanceof Unrestorable) throw new Final(error.reason, error.detail);
+    if (error instanceof Unrestorable) throw new PermanentError(error.reason, error.detail);
     throw error;
   }
   await writeFile(join(work, MANIFEST), JSON.stringify(manifest));
@@ -101,8 +108,9 @@ export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: 
 };
 
 export const fetchToProve = async (work: string): Promise<undefined> => {
-  const order = JSON.parse(process.env[PROOF_ORDER] ?? 'null') as ProofOrder | null;
-  if (order === null) throw new Error(`${PROOF_ORDER} is not set: this command runs only in the Job of a restore test`);
+  const order = JSON.parse(process.env[PROOF_REQUEST_ENV] ?? 'null') as ProofRequest | null;
+  if (order === null)
+    throw new Error(`${PROOF_REQUEST_ENV} is not set: this command runs only in the Job of a restore test`);
   const store = await openStore(order.source);
   try {
     await fetchProof(order, store, work);
@@ -122,12 +130,12 @@ const rootToken = (key: string, revision: number): string => {
   return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 };
 
-const ASK_AGAIN_MS = 300;
+const POLL_INTERVAL_MS = 300;
 /** etcd takes minutes to index a large database. If it exits in the meantime, the controller detects that. */
-const ANSWER_WITHIN_MS = 900_000;
+const STARTUP_TIMEOUT_MS = 900_000;
 
-const served = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
-  const end = performance.now() + ANSWER_WITHIN_MS;
+const waitForLeader = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
+  const end = performance.now() + STARTUP_TIMEOUT_MS;
   for (;;) {
     try {
       const status = await client.status();
@@ -136,7 +144,7 @@ const served = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
       if (performance.now() > end) throw error;
     }
     if (performance.now() > end) throw new Error('etcd is running on the restored data but has no leader');
-    await pause(ASK_AGAIN_MS);
+    await pause(POLL_INTERVAL_MS);
   }
 };
 
@@ -144,13 +152,13 @@ const served = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
  * Throws if the data differs from the manifest. If the member was compacted while the snapshot was being taken, the
  * hashes are not comparable, and the test passes with a remark in the report.
  */
-const comparedWith = async (manifest: SnapshotManifest, client: EtcdMemberClient): Promise<ProofReport> => {
-  const status = await served(client);
+const compareWithManifest = async (manifest: SnapshotManifest, client: EtcdMemberClient): Promise<ProofReport> => {
+  const status = await waitForLeader(client);
   const { revision, keys, hashKv, etcdVersion } = manifest;
-  const promised = { revision: BigInt(revision), keys, hashKv, etcdVersion };
-  const { difference, equal, ...found } = await compareData(promised, status, client);
+  const expected = { revision: BigInt(revision), keys, hashKv, etcdVersion };
+  const { difference, equal, ...found } = await compareData(expected, status, client);
   if (difference !== undefined) {
-    throw new Final(
+    throw new PermanentError(
       'Different',
       difference.what === 'revision'
         ? `the restored data ends at revision ${difference.found}, but the manifest records ${difference.promised}`
@@ -172,16 +180,16 @@ export const compareRestored = async (work: string, url: string): Promise<ProofR
   const key = await readFile(join(work, TOKEN_KEY), 'utf8');
   // Reading data requires a token with the current auth revision. The call that returns that revision accepts a token
   // without it.
-  const asking = createMemberClient({ url, token: rootToken(key, Number.MAX_SAFE_INTEGER) });
+  const probeClient = createMemberClient({ url, token: rootToken(key, Number.MAX_SAFE_INTEGER) });
   try {
-    await served(asking);
-    const client = createMemberClient({ url, token: rootToken(key, Number(await asking.authRevision())) });
+    await waitForLeader(probeClient);
+    const client = createMemberClient({ url, token: rootToken(key, Number(await probeClient.authRevision())) });
     try {
-      return await comparedWith(manifest, client);
+      return await compareWithManifest(manifest, client);
     } finally {
       client.close();
     }
   } finally {
-    asking.close();
+    probeClient.close();
   }
 };

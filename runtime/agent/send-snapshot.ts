@@ -1,47 +1,47 @@
 /** `agent send`: streams a stored snapshot to standard output, decrypted, without writing it to the node's disk. */
 import { pipeline } from 'node:stream/promises';
-import { SEND_ORDER, type SendOrder } from '../core/snapshots/download-pod.ts';
+import { SEND_REQUEST_ENV, type SendRequest } from '../core/snapshots/download-pod.ts';
 import { fileNameOf } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { SnapshotStore } from '../ports/snapshot-store.ts';
-import { digested } from './digested.ts';
-import { unsealed } from './encryption.ts';
+import { withDigest } from './digest-stream.ts';
+import { decryptStream } from './encryption.ts';
 import { openStore } from './open-store.ts';
-import { keysOf } from './snapshot-keys.ts';
+import { loadKeysFor } from './snapshot-keys.ts';
 
 /**
  * Withholds the last chunk until the checksum is verified, so that the receiver never gets a complete but wrong
  * database.
  */
-export async function* checkedSnapshot(
-  { location, sha256: promised }: SendOrder,
+export async function* streamVerifiedSnapshot(
+  { location, sha256: expected }: SendRequest,
   store: Pick<SnapshotStore, 'read' | 'uri'>,
 ): AsyncGenerator<Uint8Array> {
   const { key = '' } = storeOf(location);
-  const keys = await keysOf(location);
-  const object = digested(store.read(key));
+  const keys = await loadKeysFor(location);
+  const object = withDigest(store.read(key));
   let last: Uint8Array | undefined;
   for await (const chunk of keys === undefined
     ? object.bytes
-    : unsealed(object.bytes, { keys, name: fileNameOf(key) })) {
+    : decryptStream(object.bytes, { keys, name: fileNameOf(key) })) {
     if (last !== undefined) yield last;
     last = chunk;
   }
   const { sha256 } = object.summary();
-  if (sha256 !== promised) {
+  if (sha256 !== expected) {
     throw new Error(
-      `${store.uri(key)} has SHA-256 ${sha256}, but its EtcdSnapshot records ${promised}: it was modified; use another snapshot`,
+      `${store.uri(key)} has SHA-256 ${sha256}, but its EtcdSnapshot records ${expected}: it was modified; use another snapshot`,
     );
   }
   if (last !== undefined) yield last;
 }
 
 export const sendCommand = async (): Promise<void> => {
-  const order = JSON.parse(process.env[SEND_ORDER] ?? 'null') as SendOrder | null;
-  if (order === null) throw new Error(`${SEND_ORDER} is not set: use kubectl etcd snapshot download`);
+  const order = JSON.parse(process.env[SEND_REQUEST_ENV] ?? 'null') as SendRequest | null;
+  if (order === null) throw new Error(`${SEND_REQUEST_ENV} is not set: use kubectl etcd snapshot download`);
   const store = await openStore(order.location);
   try {
-    await pipeline(checkedSnapshot(order, store), process.stdout);
+    await pipeline(streamVerifiedSnapshot(order, store), process.stdout);
   } finally {
     store.close();
   }

@@ -6,27 +6,32 @@ import { join } from 'node:path';
 import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../api/present.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
-import { HOPELESS } from '../core/snapshots/agent-job.ts';
+import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { retentionRules } from '../core/snapshots/schedule-plan.ts';
 import {
   MEMBER_TLS_MOUNT,
-  ORDER_VARIABLE,
   ROOT_PASSWORD_VARIABLE,
-  type SnapshotAgentOrder,
+  SNAPSHOT_REQUEST_ENV,
+  type SnapshotRequest,
 } from '../core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../core/snapshots/snapshot-plan.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { EtcdEndpoint } from '../ports/etcd.ts';
 import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/snapshot-store.ts';
-import { applyRetention, type RetentionOrder } from './apply-retention.ts';
+import { applyRetention, type RetentionRequest } from './apply-retention.ts';
 import { openStore } from './open-store.ts';
-import { keysOf } from './snapshot-keys.ts';
+import { loadKeysFor } from './snapshot-keys.ts';
 import { type Progress, takeSnapshot } from './take-snapshot.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
 /** Errors for which retrying the Job would not help. */
-const hopeless: ReadonlySet<StoreErrorReason> = new Set(['AccessDenied', 'BucketMissing', 'TakenByOther', 'ClockSkew']);
+const PERMANENT_REASONS: ReadonlySet<StoreErrorReason> = new Set([
+  'AccessDenied',
+  'BucketMissing',
+  'TakenByOther',
+  'ClockSkew',
+]);
 
 const report = async (value: AgentReport, file: string): Promise<void> => {
   const text = JSON.stringify(value);
@@ -35,14 +40,16 @@ const report = async (value: AgentReport, file: string): Promise<void> => {
 };
 
 /** Reads a mounted file, which is missing if the cluster does not use that certificate or CA. */
-const mounted = async (file: string): Promise<Uint8Array | undefined> =>
+const readMountedFile = async (file: string): Promise<Uint8Array | undefined> =>
   readFile(join(MEMBER_TLS_MOUNT, file)).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
   });
 
 const memberEndpoint = async (): Promise<(url: string) => EtcdEndpoint> => {
-  const [ca, certificate, key] = await Promise.all(['server/ca.crt', 'client/tls.crt', 'client/tls.key'].map(mounted));
+  const [ca, certificate, key] = await Promise.all(
+    ['server/ca.crt', 'client/tls.crt', 'client/tls.key'].map(readMountedFile),
+  );
   const password = process.env[ROOT_PASSWORD_VARIABLE];
   return (url) => ({
     url,
@@ -52,9 +59,9 @@ const memberEndpoint = async (): Promise<(url: string) => EtcdEndpoint> => {
 };
 
 /** Never throws, because the new snapshot is already stored and remains valid even if old ones cannot be deleted. */
-const retentionOf = async (of: {
+const runRetention = async (of: {
   readonly store: SnapshotStore;
-  readonly order: RetentionOrder;
+  readonly order: RetentionRequest;
   readonly signal: AbortSignal;
 }): Promise<NonNullable<EtcdSnapshotStatus['retention']>> => {
   try {
@@ -75,16 +82,16 @@ const retentionOf = async (of: {
 
 export const snapshotCommand = async ({
   volume,
-  keys: keysFolder,
+  keys: keysDirectory,
   port,
 }: {
   readonly volume: string;
   readonly keys: string;
   readonly port: number;
 }): Promise<number> => {
-  const order = JSON.parse(process.env[ORDER_VARIABLE] ?? 'null') as SnapshotAgentOrder | null;
+  const order = JSON.parse(process.env[SNAPSHOT_REQUEST_ENV] ?? 'null') as SnapshotRequest | null;
   if (order === null)
-    throw new Error(`${ORDER_VARIABLE} is not set: this command runs only in the Job of an EtcdSnapshot`);
+    throw new Error(`${SNAPSHOT_REQUEST_ENV} is not set: this command runs only in the Job of an EtcdSnapshot`);
   let progress: Progress = { bytes: 0n, expected: 0n };
   let streaming: number | undefined;
   const server = createServer((_, response) => {
@@ -100,13 +107,13 @@ export const snapshotCommand = async ({
   }).listen(port);
   // The port only reports progress, so failing to open it must not fail the snapshot.
   server.on('error', () => undefined);
-  const ending = new AbortController();
-  process.once('SIGTERM', () => ending.abort(new Error('the Pod is terminating')));
+  const terminating = new AbortController();
+  process.once('SIGTERM', () => terminating.abort(new Error('the Pod is terminating')));
   const etcd = createEtcdClients();
   const termination = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
   try {
     const endpoint = await memberEndpoint();
-    const keys = await keysOf(order.destination, keysFolder);
+    const keys = await loadKeysFor(order.destination, keysDirectory);
     const store = await openStore(order.destination, volume);
     const { key: prefix } = storeOf(order.destination);
     try {
@@ -122,14 +129,14 @@ export const snapshotCommand = async ({
             streaming ??= performance.now();
             progress = now;
           },
-          signal: ending.signal,
+          signal: terminating.signal,
         },
       );
       const { schedule, cluster } = order;
       const retention =
         schedule === undefined
           ? undefined
-          : await retentionOf({
+          : await runRetention({
               store,
               order: {
                 schedule: schedule.name,
@@ -139,7 +146,7 @@ export const snapshotCommand = async ({
                 prefix,
                 rules: retentionRules(schedule.retention),
               },
-              signal: ending.signal,
+              signal: terminating.signal,
             });
       await report({ done: true, uri, key, manifest, ...present({ retention }) }, termination);
       return 0;
@@ -148,10 +155,10 @@ export const snapshotCommand = async ({
     }
   } catch (error) {
     const name = error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
-    const words = error instanceof Error ? error.message : String(error);
-    const message = ending.signal.aborted ? 'its Pod was terminated before the snapshot was complete' : words;
+    const detail = error instanceof Error ? error.message : String(error);
+    const message = terminating.signal.aborted ? 'its Pod was terminated before the snapshot was complete' : detail;
     await report({ done: false, reason: name, message: message.slice(0, 1_500) }, termination);
-    return error instanceof StoreError && hopeless.has(error.reason) ? HOPELESS : 1;
+    return error instanceof StoreError && PERMANENT_REASONS.has(error.reason) ? PERMANENT_FAILURE_EXIT_CODE : 1;
   } finally {
     server.close();
     etcd.close();

@@ -4,12 +4,12 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { KeyUnusable, keysIn, keysOf } from './snapshot-keys.ts';
+import { KeyUnusable, loadKeys, loadKeysFor } from './snapshot-keys.ts';
 
 const root = await mkdtemp(join(tmpdir(), 'snapshot-keys-'));
 after(() => rm(root, { recursive: true, force: true }));
 let numbered = 0;
-const folder = async (entries: Readonly<Record<string, string>>): Promise<string> => {
+const mountSecret = async (entries: Readonly<Record<string, string>>): Promise<string> => {
   const path = join(root, String(++numbered));
   // Mimics how the kubelet mounts a Secret.
   await mkdir(join(path, '..2026_11_30'), { recursive: true });
@@ -21,8 +21,8 @@ const fresh = (): string => randomBytes(32).toString('base64');
 describe('a Secret with encryption keys', () => {
   test("provides the current key, and older keys by an ID that is independent of the entry's name", async () => {
     const [now, before] = [fresh(), fresh()];
-    const keys = await keysIn(await folder({ key: `${now}\n`, 'key-2025': before }));
-    const [older] = [(await keysIn(await folder({ key: before }))).current];
+    const keys = await loadKeys(await mountSecret({ key: `${now}\n`, 'key-2025': before }));
+    const [older] = [(await loadKeys(await mountSecret({ key: before }))).current];
     assert.deepEqual([...keys.ids], [keys.current.id, older.id].sort());
     assert.deepEqual(keys.find(older.id)?.secret, older.secret);
     assert.equal(keys.find('0000'), undefined);
@@ -38,17 +38,17 @@ describe('a Secret with encryption keys', () => {
       [{ key: randomBytes(32).toString('hex') }, /entry key/],
       [{ key: fresh(), old: '' }, /entry old/],
     ];
-    for (const [entries, words] of cases) {
-      await assert.rejects(keysIn(await folder(entries)), (error) => {
+    for (const [entries, pattern] of cases) {
+      await assert.rejects(loadKeys(await mountSecret(entries)), (error) => {
         assert.ok(error instanceof KeyUnusable);
-        assert.match(error.message, words);
+        assert.match(error.message, pattern);
         for (const text of Object.values(entries)) assert.ok(text === '' || !error.message.includes(text));
         return true;
       });
     }
     const encryption = { keySecretRef: { name: 'backup-keys' } };
     const source = { kind: 'pvc', claimName: 'backups', encryption } as const;
-    await assert.rejects(keysOf(source, await folder({})), /Secret backup-keys: it does not exist/);
-    assert.equal(await keysOf({ kind: 'pvc', claimName: 'backups' }), undefined);
+    await assert.rejects(loadKeysFor(source, await mountSecret({})), /Secret backup-keys: it does not exist/);
+    assert.equal(await loadKeysFor({ kind: 'pvc', claimName: 'backups' }), undefined);
   });
 });

@@ -3,8 +3,8 @@
  */
 
 import { present } from '../../api/present.ts';
-import { known, unknownBy } from '../core/cluster/fact.ts';
-import type { SnapshotAgentOrder } from '../core/snapshots/snapshot-job.ts';
+import { known, unknownFromError } from '../core/cluster/fact.ts';
+import type { SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
 import { type Candidate, chooseSource } from '../core/snapshots/source.ts';
 import {
   artifactKey,
@@ -17,13 +17,13 @@ import {
 } from '../core/store/manifest.ts';
 import { type EtcdClients, type EtcdEndpoint, EtcdError, MAX_HASHED_BYTES } from '../ports/etcd.ts';
 import { type SnapshotStore, type StoreCall, StoreError } from '../ports/snapshot-store.ts';
-import { digested } from './digested.ts';
-import { sealed } from './encryption.ts';
-import { blobs } from './saved-snapshot.ts';
+import { withDigest } from './digest-stream.ts';
+import { encryptStream } from './encryption.ts';
+import { blobs } from './save-snapshot.ts';
 import type { SnapshotKey } from './snapshot-keys.ts';
-import { verifiedDatabase } from './verified-database.ts';
+import { verifyDatabaseStream } from './verified-database.ts';
 
-export type SnapshotOrder = Pick<SnapshotAgentOrder, 'snapshot' | 'cluster' | 'members'> & {
+export type SnapshotOrder = Pick<SnapshotRequest, 'snapshot' | 'cluster' | 'members'> & {
   /** Prefix of the destination. */
   readonly prefix?: string | undefined;
   /** Name of the schedule that created the snapshot. */
@@ -46,7 +46,7 @@ export type Progress = { readonly bytes: bigint; readonly expected: bigint };
 const STATUS_DEADLINE_MS = 3_000;
 /** Deadline for the hash and the key count, which scan all keys. A snapshot is valid without them. */
 const SCAN_DEADLINE_MS = 60_000;
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export const takeSnapshot = async (
   order: SnapshotOrder,
@@ -71,7 +71,7 @@ export const takeSnapshot = async (
   });
   const call = signal === undefined ? {} : { signal };
 
-  const finished = await finishedBefore(store, key, snapshot.uid, call);
+  const finished = await findCompletedManifest(store, key, snapshot.uid, call);
   if (finished !== undefined) return { uri: store.uri(key), key, manifest: finished };
 
   const candidates = await Promise.all(
@@ -81,7 +81,7 @@ export const takeSnapshot = async (
         status: await etcd
           .at(endpoint(url))
           .status({ ...call, deadlineMs: STATUS_DEADLINE_MS })
-          .then(known, unknownBy),
+          .then(known, unknownFromError),
       }),
     ),
   );
@@ -91,7 +91,7 @@ export const takeSnapshot = async (
   const client = etcd.at(endpoint(url));
   const { status } = source;
 
-  const unlessRefused = (error: unknown): undefined => {
+  const ignoreEtcdError = (error: unknown): undefined => {
     if (error instanceof EtcdError && error.reason !== 'Cancelled') return undefined;
     throw error;
   };
@@ -99,20 +99,20 @@ export const takeSnapshot = async (
   // snapshot started, which it is guaranteed to contain.
   const scan = { ...call, deadlineMs: SCAN_DEADLINE_MS };
   const scanned = Promise.all([
-    status.dbSizeInUse > MAX_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(unlessRefused),
-    client.countKeys(status.revision, scan).catch(unlessRefused),
+    status.dbSizeInUse > MAX_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(ignoreEtcdError),
+    client.countKeys(status.revision, scan).catch(ignoreEtcdError),
   ]);
   // Prevent an unhandled rejection if the snapshot fails before `scanned` is awaited.
   scanned.catch(() => undefined);
 
-  const database = verifiedDatabase(blobs(client.snapshot({ ...call, deadlineMs: SILENCE_MS })), (bytes) =>
+  const database = verifyDatabaseStream(blobs(client.snapshot({ ...call, deadlineMs: IDLE_TIMEOUT_MS })), (bytes) =>
     tools.onProgress?.({ bytes, expected: status.dbSize }),
   );
   // Hash the bytes as stored, so that the object can be verified without the key.
   const object =
     encryptionKey === undefined
       ? database
-      : digested(sealed(database.bytes, { key: encryptionKey, name: fileNameOf(key) }));
+      : withDigest(encryptStream(database.bytes, { key: encryptionKey, name: fileNameOf(key) }));
   await store.put(key, object.bytes, { owner: snapshot.uid, expectedBytes: status.dbSize }, call);
   const { sizeBytes, sha256 } = object.summary();
   const stored = await store.find(key, call);
@@ -154,7 +154,7 @@ async function* one(text: string): AsyncGenerator<Uint8Array> {
 }
 
 /** Returns the manifest if an earlier attempt stored the snapshot but exited before reporting it. */
-const finishedBefore = async (
+const findCompletedManifest = async (
   store: SnapshotStore,
   key: string,
   owner: string,

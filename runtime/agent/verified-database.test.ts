@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { fc } from '../../test/property.ts';
-import { DatabaseDamaged, verifiedDatabase } from './verified-database.ts';
+import { DatabaseDamaged, verifyDatabaseStream } from './verified-database.ts';
 
 const withDigest = (database: Uint8Array): Buffer =>
   Buffer.concat([database, createHash('sha256').update(database).digest()]);
@@ -28,7 +28,7 @@ describe('a database streamed from etcd to a store', () => {
         fc.array(fc.integer({ min: 0, max: 700 }), { maxLength: 12 }),
         async (pages, lengths) => {
           const sent = withDigest(randomBytes(pages * 512));
-          const stream = verifiedDatabase(cut(sent, lengths));
+          const stream = verifyDatabaseStream(cut(sent, lengths));
           assert.ok(sent.equals(await collect(stream.bytes)));
           assert.deepEqual(stream.summary(), {
             sizeBytes: BigInt(sent.length),
@@ -46,7 +46,7 @@ describe('a database streamed from etcd to a store', () => {
         sent[at] = (sent[at] ?? 0) ^ (1 << bit);
         const passed: Uint8Array[] = [];
         await assert.rejects(async () => {
-          for await (const bytes of verifiedDatabase(cut(sent, [400, 400])).bytes) passed.push(bytes);
+          for await (const bytes of verifyDatabaseStream(cut(sent, [400, 400])).bytes) passed.push(bytes);
         }, DatabaseDamaged);
         assert.equal(Buffer.concat(passed).length, 800, 'the last chunk is withheld');
       }),
@@ -57,12 +57,12 @@ describe('a database streamed from etcd to a store', () => {
   test('fails if it is truncated, even at a page boundary', async () => {
     const sent = withDigest(randomBytes(2048));
     for (const length of [0, 20, 32, 512, 1024, 2048, 512 + 32, 2048 + 31]) {
-      await assert.rejects(collect(verifiedDatabase(cut(sent.subarray(0, length), [])).bytes), DatabaseDamaged);
+      await assert.rejects(collect(verifyDatabaseStream(cut(sent.subarray(0, length), [])).bytes), DatabaseDamaged);
     }
   });
 
   test('has no summary until it is fully read, because a partial digest would look valid', async () => {
-    const stream = verifiedDatabase(cut(withDigest(randomBytes(1024)), [100, 100]));
+    const stream = verifyDatabaseStream(cut(withDigest(randomBytes(1024)), [100, 100]));
     for await (const _ of stream.bytes) break;
     assert.throws(() => stream.summary(), /has not been fully read/);
   });

@@ -31,7 +31,7 @@ export type VerifiedDatabase = {
  * `bytes` throws {@link DatabaseDamaged} if the stream does not match its digest, and withholds the last chunk until
  * that check has passed. It buffers one chunk plus 32 bytes.
  */
-export const verifiedDatabase = (
+export const verifyDatabaseStream = (
   chunks: AsyncIterable<Uint8Array>,
   onProgress: (bytes: bigint) => void = () => undefined,
 ): VerifiedDatabase => {

@@ -14,7 +14,7 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Observed, ObservedAuth, ObservedPod, Patience, WrittenEntries } from '../core/cluster/observed.ts';
+import type { Observed, ObservedAuth, ObservedPod, Timeouts, WrittenEntries } from '../core/cluster/observed.ts';
 import type { ObservedCertificate } from '../core/cluster/trust.ts';
 import type { Installation } from '../core/store/installation.ts';
 import type { Clock } from '../ports/clock.ts';
@@ -59,7 +59,10 @@ export type Caches = {
 };
 
 /** Whether the cluster's EtcdQuorum and EtcdMembers have all been deleted. Retained volumes may still exist. */
-export const isGone = ({ quorums, members }: Pick<Caches, 'quorums' | 'members'>, cluster: ClusterName): boolean =>
+export const isClusterDeleted = (
+  { quorums, members }: Pick<Caches, 'quorums' | 'members'>,
+  cluster: ClusterName,
+): boolean =>
   quorums.get(cluster.namespace, cluster.name) === undefined && members.byIndex(clusterKey(cluster)).length === 0;
 
 /** Label selectors for the Pod and volume caches. */
@@ -71,11 +74,16 @@ export const SELECTORS = {
   retained: LABELS.retained,
 } as const;
 
-export type About = { readonly kind: string; readonly name: string; readonly namespace: string; readonly uid: string };
+export type EventTarget = {
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace: string;
+  readonly uid: string;
+};
 
 /** Records a Kubernetes Event, for users who have kubectl access but cannot read the controller's log. */
-export type Announce = (
-  about: About,
+export type RecordEvent = (
+  about: EventTarget,
   event: {
     readonly type: 'Normal' | 'Warning';
     readonly reason: Reason;
@@ -95,7 +103,7 @@ export type Log = {
 };
 
 /** The details of a Pod that are needed to connect to its etcd member. */
-export type Dialled = {
+export type MemberEndpoint = {
   readonly name: string;
   readonly ip: string;
   /** Unset for members that this operator did not create. */
@@ -108,7 +116,7 @@ export type Dialled = {
 };
 
 /** The parts of an EtcdQuorum that the client factory reads. */
-export type Prepared = { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus };
+export type QuorumConfig = { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus };
 
 /** The result of the request that the current reconcile sent to a member. */
 export type TlsCheck = {
@@ -122,7 +130,7 @@ export type TlsCheck = {
 
 export type EtcdClientFactory = {
   /** Loads the cluster's Secrets. Must be called at the start of every reconcile. */
-  prepare(cluster: ClusterName, quorum: Prepared | undefined): Promise<readonly ObservedCertificate[]>;
+  prepare(cluster: ClusterName, quorum: QuorumConfig | undefined): Promise<readonly ObservedCertificate[]>;
   /**
    * Switches new clients to the next credentials after a member has rejected those at index `loginNumber`. Returns
    * false if none are left.
@@ -138,24 +146,24 @@ export type EtcdClientFactory = {
    * The data for the controller's in-use Secret, before (`next`) or after (`inForce`) the password from the user's
    * Secret is set in etcd.
    */
-  toKeep(cluster: ClusterName, as: 'next' | 'inForce'): Readonly<Record<string, string>>;
+  inUseSecretData(cluster: ClusterName, as: 'next' | 'inForce'): Readonly<Record<string, string>>;
   /**
    * Switches new clients to the next CA bundle after the member's certificate failed verification. `tried` is the
    * number of earlier calls. Returns false once every bundle has been tried.
    */
-  tryNextAuthorities(cluster: ClusterName, pod: Dialled, tried: number): boolean;
+  tryNextCABundle(cluster: ClusterName, pod: MemberEndpoint, tried: number): boolean;
   /** Throws `TlsRefused` if a certificate required for the connection is missing from the Secrets. */
-  client(cluster: ClusterName, pod: Dialled): EtcdMemberClient;
+  client(cluster: ClusterName, pod: MemberEndpoint): EtcdMemberClient;
   /**
    * Returns the reason why new TLS connections to the member fail, if they do. Must be called on every reconcile, but
    * connects only when a probe is due.
    */
-  probeTls(cluster: ClusterName, pod: Dialled, check: TlsCheck, call: EtcdCall): Promise<string | undefined>;
+  probeTls(cluster: ClusterName, pod: MemberEndpoint, check: TlsCheck, call: EtcdCall): Promise<string | undefined>;
   /**
    * Sets the members that serve clients. A learner cannot verify passwords, so its clients get their auth token from
    * these.
    */
-  setVoters(cluster: ClusterName, pods: readonly Dialled[]): void;
+  setVoters(cluster: ClusterName, pods: readonly MemberEndpoint[]): void;
   forget(cluster: ClusterName): void;
   /** Lists the expiry time of each certificate in use. */
   expiries(): readonly { readonly cluster: ClusterName; readonly secret: string; readonly notAfter: number }[];
@@ -165,7 +173,7 @@ export type EtcdClientFactory = {
  * An expensive member probe that runs only after an alarm and caches its results per cluster. Returns the given Pods
  * with the results added.
  */
-export type DeeperLook = (
+export type AlarmProbe = (
   cluster: string,
   pods: readonly ObservedPod[],
   clientOf: (pod: ObservedPod) => EtcdMemberClient | undefined,
@@ -190,7 +198,7 @@ export type ControllerContext = {
   /** Creates etcd clients with the certificates and passwords from the cluster's Secrets. */
   readonly clientFactory: EtcdClientFactory;
   readonly clock: Clock;
-  readonly announce: Announce;
+  readonly recordEvent: RecordEvent;
   readonly log: Log;
   /** Unset when tracing is disabled. */
   readonly tracing?: Tracing | undefined;
@@ -199,7 +207,7 @@ export type ControllerContext = {
   /** The API server's URL, for span attributes. */
   readonly apiServer?: string | undefined;
   /** Generates a new incarnation token of five lowercase alphanumeric characters. */
-  readonly drawToken: () => string;
+  readonly generateToken: () => string;
   /**
    * The highest revision that this process has observed for each incarnation. It is written to the volume as the
    * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
@@ -212,36 +220,36 @@ export type ControllerContext = {
    * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
    * to unblock them.
    */
-  readonly silent: Map<string, WrittenEntries>;
+  readonly unresponsive: Map<string, WrittenEntries>;
   /**
    * The cached authentication status of each cluster and when it was fetched, by {@link clusterKey}. The query goes
    * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
    */
-  readonly authAnswers: Map<string, { readonly at: number; readonly enabled: boolean }>;
+  readonly authStatusCache: Map<string, { readonly at: number; readonly enabled: boolean }>;
   /** Run in this order. */
-  readonly deeperLooks: readonly DeeperLook[];
+  readonly alarmProbes: readonly AlarmProbe[];
   /**
    * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
    * arrives, so without this set a rollout would see every member serving and restart the next one too early.
    */
   readonly deleted: Set<string>;
   /** When provisioning the next volume early last failed for an EtcdMember. */
-  readonly failedEarly: WeakMap<Stored<KubeObject>, number>;
+  readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
   /**
    * Acquires permission to defragment a member for an EtcdDefrag. Returns the release function, or undefined if the
    * concurrency limit has been reached. Unset if there is no limit.
    */
-  readonly takeDefragTurn?: () => (() => void) | undefined;
+  readonly acquireDefragPermit?: () => (() => void) | undefined;
   /** Called once when an EtcdDefrag finishes. */
   readonly onDefragEnd?: (outcome: string, reason: string) => void;
   /** The node failure timeouts. Unset if the defaults apply. */
-  readonly patience?: Patience | undefined;
+  readonly nodeTimeouts?: Timeouts | undefined;
 };
 
 export type ClusterName = { readonly namespace: string; readonly name: string };
 
 export const clusterKey = ({ namespace, name }: ClusterName): string => `${namespace}/${name}`;
-export const clusterOf = (key: string): ClusterName => {
+export const parseClusterKey = (key: string): ClusterName => {
   const [namespace = '', name = ''] = key.split('/');
   return { namespace, name };
 };

@@ -7,14 +7,14 @@ import { controlledBy } from '../core/pods/member-pod.ts';
 import { metadataRecord } from '../core/pods/template-metadata.ts';
 import { resources } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from './context.ts';
-import { DONE, deleteObject, keep, type Outcome, type StepContext } from './writes.ts';
+import { DONE, deleteObject, type Outcome, type StepContext, updateCache } from './writes.ts';
 
 /** Keeps the budget listed in the EtcdQuorum's `resourceRefs`, so that `crossplane resource trace` shows it. */
-const referToBudget = async (stepCtx: StepContext, present: boolean): Promise<void> => {
+const updateBudgetReference = async (stepCtx: StepContext, present: boolean): Promise<void> => {
   const { ctx, observed, signal, decision } = stepCtx;
   const { quorum } = decision.clusterState;
   if (quorum === undefined || (quorum.spec.resourceRefs ?? []).length > 0 === present) return;
-  keep(
+  updateCache(
     ctx.caches.quorums,
     await ctx.kube.apply<EtcdQuorum>(
       kinds.quorums,
@@ -41,7 +41,7 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
   const { ctx, observed, signal, decision } = stepCtx;
   const { quorum } = decision.clusterState;
   const name = observed.cluster;
-  await referToBudget(stepCtx, step.minAvailable !== undefined);
+  await updateBudgetReference(stepCtx, step.minAvailable !== undefined);
   if (step.minAvailable === undefined) {
     if (observed.budget !== undefined)
       await deleteObject(stepCtx, resources.poddisruptionbudgets, { name, uid: observed.budget.uid });
@@ -49,8 +49,8 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
   }
   const extra = quorum?.spec.additionalMetadata;
   const applied = extra === undefined ? {} : { [ANNOTATIONS.metadata]: metadataRecord(extra) };
-  const own = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
-  keep(
+  const isUserKey = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
+  updateCache(
     ctx.caches.budgets,
     await ctx.kube.apply<PodDisruptionBudget>(
       resources.poddisruptionbudgets,
@@ -60,8 +60,14 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
         metadata: {
           name,
           namespace: observed.namespace,
-          labels: { ...Object.fromEntries(Object.entries(extra?.labels ?? {}).filter(own)), ...clusterLabels(name) },
-          annotations: { ...Object.fromEntries(Object.entries(extra?.annotations ?? {}).filter(own)), ...applied },
+          labels: {
+            ...Object.fromEntries(Object.entries(extra?.labels ?? {}).filter(isUserKey)),
+            ...clusterLabels(name),
+          },
+          annotations: {
+            ...Object.fromEntries(Object.entries(extra?.annotations ?? {}).filter(isUserKey)),
+            ...applied,
+          },
           ...(quorum?.controllerUID === undefined
             ? {}
             : { ownerReferences: [controlledBy(name, quorum.controllerUID)] }),

@@ -4,16 +4,16 @@ import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
 import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } from './certificates/passwords.ts';
 import type { ControllerContext } from './context.ts';
-import { defragmentAsked, recordDefrag } from './defragmentation/member.ts';
+import { defragmentOnRequest, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
 import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/bootstrap.ts';
-import { letGo, teardown } from './members/deletion.ts';
-import { deleteEarly, makeVolumeEarly } from './members/early-volume.ts';
+import { removeFinalizers, teardown } from './members/deletion.ts';
+import { deleteEarly, provisionVolumeEarly } from './members/early-volume.ts';
 import {
   adopt,
+  clearQuorumStatus,
   closeToClients,
   configure,
-  forgetRecord,
   labelOldMember,
   openToClients,
   stopWrongData,
@@ -29,7 +29,7 @@ import {
   retire,
 } from './members/operation.ts';
 import { bringUp, restartPods } from './members/restart.ts';
-import { beginReturn, deleteExpired, takeBack } from './members/return.ts';
+import { beginReturn, deleteExpired, reattachVolumes } from './members/return.ts';
 import { defragment, disarm } from './members/space.ts';
 import {
   abandonRecovery,
@@ -44,9 +44,9 @@ import {
   beginRestoreInPlace,
   completeRestoreInPlace,
   giveUpRestore,
-  noteReached,
   prepareElsewhere,
   prepareRestore,
+  recordReachedRevision,
   recordVerified,
   startRestored,
   stopReplaced,
@@ -58,13 +58,13 @@ import { beginTakeover } from './takeover/begin.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
 import { DONE, type Outcome, type StepContext } from './writes.ts';
 
-const nothing = async (): Promise<Outcome> => DONE;
+const noop = async (): Promise<Outcome> => DONE;
 
 /** The handler for each step. A missing entry is a compile error. */
-const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepOf<Do>) => Promise<Outcome> } = {
-  Wait: nothing,
-  AskHuman: nothing,
-  Settled: nothing,
+const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepOf<Do>) => Promise<Outcome> } = {
+  Wait: noop,
+  AskHuman: noop,
+  Settled: noop,
 
   RecordAttempt: recordAttempt,
   AbandonAttempt: abandonAttempt,
@@ -74,7 +74,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
   BringUp: bringUp,
   DeletePods: restartPods,
 
-  ForgetRecord: forgetRecord,
+  ForgetRecord: clearQuorumStatus,
   Adopt: adopt,
   Configure: configure,
   OpenToClients: openToClients,
@@ -85,7 +85,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
 
   BeginOperation: beginOperation,
   AddLearner: addLearner,
-  MakeVolumeEarly: makeVolumeEarly,
+  MakeVolumeEarly: provisionVolumeEarly,
   DeleteEarly: deleteEarly,
   Promote: promote,
   MoveLeader: moveLeader,
@@ -101,7 +101,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
 
   Defragment: defragment,
   RecordDefrag: recordDefrag,
-  DefragmentAsked: defragmentAsked,
+  DefragmentAsked: defragmentOnRequest,
   Disarm: disarm,
 
   BeginRecovery: beginRecovery,
@@ -124,7 +124,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
   RecordVerified: recordVerified,
   BeginCutOver: beginCutOver,
   StopReplaced: stopReplaced,
-  NoteReached: noteReached,
+  NoteReached: recordReachedRevision,
   StartRestored: startRestored,
   CompleteRestoreInPlace: completeRestoreInPlace,
   GiveUpRestore: giveUpRestore,
@@ -140,15 +140,19 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
   BeginTakeover: beginTakeover,
   SnapshotOldMembers: snapshotOldMembers,
   BeginReturn: beginReturn,
-  TakeBack: takeBack,
+  TakeBack: reattachVolumes,
   DeleteExpired: deleteExpired,
-  LetGo: letGo,
+  LetGo: removeFinalizers,
   Teardown: teardown,
 };
 
-export const act = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Outcome> => {
+export const executeStep = async (
+  ctx: ControllerContext,
+  decision: Decision,
+  signal: AbortSignal,
+): Promise<Outcome> => {
   const { step } = decision;
   // The cast is safe because the table is keyed by step name.
-  const carryOut = ACTIONS[step.do] as (stepCtx: StepContext, step: Step) => Promise<Outcome>;
-  return carryOut({ ctx, decision, observed: decision.clusterState.observed, signal }, step);
+  const handler = STEP_HANDLERS[step.do] as (stepCtx: StepContext, step: Step) => Promise<Outcome>;
+  return handler({ ctx, decision, observed: decision.clusterState.observed, signal }, step);
 };

@@ -1,16 +1,16 @@
 /** Sends the etcd requests of a step: selects the member to call and maps etcd's errors to step outcomes. */
-import { healthyOldMember, oldMembersIn } from '../core/cluster/old-members.ts';
+import { healthyOldMember, listedOldMembers } from '../core/cluster/old-members.ts';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { KubeError } from '../ports/kube.ts';
-import type { Dialled } from './context.ts';
+import type { MemberEndpoint } from './context.ts';
 import { DONE, type Outcome, type StepContext } from './writes.ts';
 
-const LEARNER_AGAIN_MS = 200;
-const UNHEALTHY_AGAIN_MS = 1_000;
+const LEARNER_RETRY_MS = 200;
+const UNHEALTHY_RETRY_MS = 1_000;
 
-export const clientsOf = (
+export const clientsFor = (
   { ctx, observed }: StepContext,
-  member: (Omit<Dialled, 'ip'> & { readonly ip: string | undefined }) | undefined,
+  member: (Omit<MemberEndpoint, 'ip'> & { readonly ip: string | undefined }) | undefined,
 ): readonly EtcdMemberClient[] => {
   if (member?.ip === undefined) return [];
   const { name, ip, config, tlsName } = member;
@@ -24,35 +24,38 @@ export const clientsOf = (
  * member decides from its own peer connections whether the cluster is healthy enough for a change, so one with a hung
  * connection to a restarted peer rejects a request that another member would accept.
  */
-export const provenClients = (stepCtx: StepContext, about?: string): readonly EtcdMemberClient[] => {
+export const verifiedClients = (stepCtx: StepContext, subjectID?: string): readonly EtcdMemberClient[] => {
   const { clusterState } = stepCtx.decision;
-  const last = (id: string | undefined): number => (id === about ? 2 : id === clusterState.leaderID ? 0 : 1);
-  const able = clusterState.occupied
+  const last = (id: string | undefined): number => (id === subjectID ? 2 : id === clusterState.leaderID ? 0 : 1);
+  const verified = clusterState.occupied
     .filter(({ pod, identity }) => pod?.ip !== undefined && !pod.deleting && identity.is === 'proven')
     .map(({ pod, memberID }) => ({ memberID, place: pod }));
-  const old = oldMembersIn(clusterState).map(({ id }) => ({ memberID: id, place: healthyOldMember(clusterState, id) }));
-  const clients = [...able, ...old]
+  const old = listedOldMembers(clusterState).map(({ id }) => ({
+    memberID: id,
+    place: healthyOldMember(clusterState, id),
+  }));
+  const clients = [...verified, ...old]
     .toSorted((a, b) => last(a.memberID) - last(b.memberID))
-    .flatMap(({ place }) => clientsOf(stepCtx, place));
+    .flatMap(({ place }) => clientsFor(stepCtx, place));
   if (clients.length === 0) throw new KubeError('Unavailable', 'no member with a verified identity is reachable');
   return clients;
 };
 
-const early = (fault: EtcdError): Outcome | undefined =>
-  fault.reason === 'LearnerNotReady'
-    ? { was: 'early', recheckMs: LEARNER_AGAIN_MS, why: fault.message }
-    : fault.reason === 'UnhealthyCluster' || fault.reason === 'NotEnoughStarted' || fault.retry === 'soon'
-      ? { was: 'early', recheckMs: UNHEALTHY_AGAIN_MS, why: fault.message }
+const retryOutcome = (error: EtcdError): Outcome | undefined =>
+  error.reason === 'LearnerNotReady'
+    ? { was: 'early', recheckMs: LEARNER_RETRY_MS, why: error.message }
+    : error.reason === 'UnhealthyCluster' || error.reason === 'NotEnoughStarted' || error.retry === 'soon'
+      ? { was: 'early', recheckMs: UNHEALTHY_RETRY_MS, why: error.message }
       : undefined;
 
 /**
  * Tries the members in order until one accepts the request. The trailing arguments list the errors which mean that an
  * earlier attempt has already made the change.
  */
-export const callInTurn = async (
+export const callFirstAccepting = async (
   clients: readonly EtcdMemberClient[],
   call: (client: EtcdMemberClient) => Promise<unknown>,
-  ...settledBy: readonly EtcdError['reason'][]
+  ...alreadyDoneReasons: readonly EtcdError['reason'][]
 ): Promise<Outcome> => {
   let last: EtcdError | undefined;
   for (const client of clients) {
@@ -61,7 +64,7 @@ export const callInTurn = async (
       return DONE;
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      if (settledBy.includes(error.reason)) return DONE;
+      if (alreadyDoneReasons.includes(error.reason)) return DONE;
       last = error;
       // Try another member only after an error that guarantees that nothing was changed.
       if (error.reason !== 'UnhealthyCluster') break;
@@ -69,5 +72,5 @@ export const callInTurn = async (
   }
   if (last === undefined) return DONE;
   const reason = ['Timeout', 'Cancelled', 'TlsRefused'].includes(last.reason) ? 'ClusterUnreachable' : 'EtcdRefused';
-  return early(last) ?? { was: 'refused', fault: { reason, message: last.message } };
+  return retryOutcome(last) ?? { was: 'refused', cause: { reason, message: last.message } };
 };

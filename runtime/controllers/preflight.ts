@@ -7,7 +7,7 @@ import { RETRY_MS, wait } from '../core/cluster/rule.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
-import { type Refusal, type Successors, stepAfterRefusal, successorsOf } from '../core/successors.ts';
+import { listSuccessors, type Refusal, type Successors, stepAfterRefusal } from '../core/successors.ts';
 import { isKubeError, isRejection, type Kube, type KubeObject, type Resource, resources } from '../ports/kube.ts';
 import type { ControllerContext } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
@@ -55,7 +55,7 @@ export const checkAdmission = async (
 };
 
 /** Admission may add tolerations, so a Pod whose admitted spec is unknown is assumed to tolerate every taint. */
-const specToPlace = ({ metadata, spec }: Pod, admitted: readonly Pod[]): PodSpec =>
+const specForScheduling = ({ metadata, spec }: Pod, admitted: readonly Pod[]): PodSpec =>
   admitted.find((pod) => pod.metadata?.name === metadata?.name)?.spec ?? {
     containers: [],
     ...spec,
@@ -69,7 +69,7 @@ export const checkPlacement = async (
   admitted: readonly Pod[],
   signal: AbortSignal,
 ): Promise<Refusal | undefined> => {
-  for (const spec of pods.map((pod) => specToPlace(pod, admitted))) {
+  for (const spec of pods.map((pod) => specForScheduling(pod, admitted))) {
     for (const name of spec.volumes?.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []) ?? []) {
       const volume = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
       const bound = volume?.spec?.volumeName ?? '';
@@ -81,13 +81,13 @@ export const checkPlacement = async (
   return undefined;
 };
 
-const checked = async (
+const checkSuccessors = async (
   { kube, installation }: ControllerContext,
   decision: Decision,
   signal: AbortSignal,
 ): Promise<Decision> => {
   const { clusterState, step } = decision;
-  const successors = successorsOf(clusterState, step, installation);
+  const successors = listSuccessors(clusterState, step, installation);
   if (successors === undefined) return decision;
   try {
     const admission = await checkAdmission(kube, successors, signal);
@@ -114,9 +114,9 @@ export const preflight = async (
   failedRules: readonly string[],
   signal: AbortSignal,
 ): Promise<Decision> => {
-  const result = await checked(ctx, decision, signal);
+  const result = await checkSuccessors(ctx, decision, signal);
   if (result === decision || result.step.do !== 'AskHuman' || decision.about !== undefined) return result;
   const other = plan(decision.clusterState.observed, failedRules, decision.rule);
   const isAction = !['Wait', 'AskHuman', 'Settled'].includes(other.step.do);
-  return isAction && successorsOf(other.clusterState, other.step, ctx.installation) === undefined ? other : result;
+  return isAction && listSuccessors(other.clusterState, other.step, ctx.installation) === undefined ? other : result;
 };

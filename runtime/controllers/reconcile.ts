@@ -4,21 +4,27 @@
  */
 import type { Reason } from '../../api/reasons.ts';
 import type { Step } from '../core/cluster/steps.ts';
-import { brokenInvariant } from '../core/invariants.ts';
+import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
-import { ESSENTIAL, eventDetails, wordsFor } from '../core/report/step-events.ts';
-import { withLimit } from '../ports/clock.ts';
+import { ESSENTIAL_STEPS, eventDetails, eventForStep } from '../core/report/step-events.ts';
+import { withTimeout } from '../ports/clock.ts';
 import { EtcdError } from '../ports/etcd.ts';
-import { isKubeError, KubeError, REFUSALS } from '../ports/kube.ts';
+import { isKubeError, KubeError, REJECTION_REASONS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
-import { act } from './execute.ts';
+import { executeStep } from './execute.ts';
 import { observe } from './observe/observe.ts';
 import { preflight } from './preflight.ts';
-import { errorType, recordingCalls } from './tracing/call-spans.ts';
-import { type ChangeEnd, createChangeTrail } from './tracing/change-trace.ts';
-import { clusterReference, type Recorded, record, STALE, STALE_MS } from './update-status.ts';
+import { errorType, withCallSpans } from './tracing/call-spans.ts';
+import { type ChangeEnd, createChangeTracer } from './tracing/change-trace.ts';
+import {
+  clusterReference,
+  STALE_READ_ERRORS,
+  STALE_READ_REQUEUE_MS,
+  type StatusHistory,
+  updateStatus,
+} from './update-status.ts';
 import type { Outcome } from './writes.ts';
 
 export type ReconcileResult = {
@@ -35,7 +41,7 @@ export type ReconcileResult = {
  * count as a status update for rate limiting, so a non-urgent update after them is delayed. Other steps that write the
  * status do not count.
  */
-const WRITING: readonly Step['do'][] = [
+const STATUS_WRITING_STEPS: readonly Step['do'][] = [
   'RecordAttempt',
   'AbandonAttempt',
   'RecordClusterID',
@@ -47,27 +53,27 @@ const WRITING: readonly Step['do'][] = [
  * slows down.
  */
 const MAX_REPEATS = 20;
-const REPEATED_MS = 1_000;
-const REFUSED_MS = 5_000;
-const ASKING_MS = 15_000;
+const REPEATED_STEP_REQUEUE_MS = 1_000;
+const REJECTED_REQUEUE_MS = 5_000;
+const MANUAL_ACTION_REQUEUE_MS = 15_000;
 /**
  * The requeue delay after a volume expansion was rejected. It will probably be rejected again, and nothing else is
  * waiting for it.
  */
-const NOT_GROWN_MS = 300_000;
+const EXPANSION_REJECTED_REQUEUE_MS = 300_000;
 /**
  * The timeout for a step, which may call several members in turn that each respond just before their deadline. The next
  * reconcile continues with the remaining work.
  */
-const STEP_MS = 60_000;
+const STEP_TIMEOUT_MS = 60_000;
 /** etcd responds to a defragmentation only after rewriting its whole database, so these steps set their own timeout. */
 const LONG_STEPS: readonly Step['do'][] = ['Defragment', 'DefragmentAsked'];
 
 /** How long a rule is reported to the planner as failed after its step failed. */
-const FAILED_MS = 60_000;
+const RULE_FAILURE_TTL_MS = 60_000;
 
 /** The in-memory state that is kept between reconciles of a cluster. */
-type Memory = Recorded & {
+type ReconcileHistory = StatusHistory & {
   lastStep: string;
   repeats: number;
   leader: string | undefined;
@@ -76,11 +82,11 @@ type Memory = Recorded & {
 };
 
 /** A reconcile whose step has been planned. */
-type Planned = {
+type PlannedReconcile = {
   /** Records each write as a span in the reconcile's trace. */
   readonly ctx: ControllerContext;
   readonly decision: Decision;
-  readonly memory: Memory;
+  readonly memory: ReconcileHistory;
   readonly signal: AbortSignal;
   /** The fields added to every log line. */
   readonly fields: object;
@@ -97,7 +103,7 @@ const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.re
  * Tracks the highest revision of each member whose identity is verified. Unverified members are skipped because the
  * revision of another cluster's data must never become a volume's revision floor.
  */
-const remember = (ctx: ControllerContext, { clusterState }: Decision): void => {
+const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): void => {
   const { observed } = clusterState;
   for (const { pod, identity } of clusterState.occupied) {
     if (pod?.etcd.known !== true || identity.is !== 'proven') continue;
@@ -113,53 +119,56 @@ const remember = (ctx: ControllerContext, { clusterState }: Decision): void => {
 };
 
 /** Reports an invariant violation instead of executing the step. */
-const refuse = async (
-  { ctx, decision, memory, signal, fields }: Planned,
+const reportViolation = async (
+  { ctx, decision, memory: history, signal, fields }: PlannedReconcile,
   violation: string,
 ): Promise<ReconcileResult> => {
   const { step } = decision;
   ctx.log.error({ ...fields, veto: violation, detail: step }, 'step vetoed');
-  const asking: Decision = {
+  const blocked: Decision = {
     ...decision,
     step: { do: 'AskHuman', reason: 'InvariantBroken', message: `${step.do}: ${violation}` },
   };
-  await record(ctx, asking, memory, signal);
-  return { decision: asking, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REFUSED_MS };
+  await updateStatus(ctx, blocked, history, signal);
+  return { decision: blocked, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REJECTED_REQUEUE_MS };
 };
 
 /**
  * Records in the status why there is nothing to do, and requeues after the given delay, or earlier if a status update
  * is due.
  */
-const rest = async ({ ctx, decision, memory, signal }: Planned, ownMs: number): Promise<ReconcileResult> => {
-  const dueMs = await record(ctx, decision, memory, signal);
-  memory.lastStep = '';
-  memory.repeats = 0;
+const recordIdle = async (
+  { ctx, decision, memory: history, signal }: PlannedReconcile,
+  delayMs: number,
+): Promise<ReconcileResult> => {
+  const dueMs = await updateStatus(ctx, decision, history, signal);
+  history.lastStep = '';
+  history.repeats = 0;
   return {
     decision,
     outcome: 'idle',
     reason: reasonOf(decision.step),
-    requeueAfterMs: Math.min(ownMs, dueMs ?? ownMs),
+    requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs),
   };
 };
 
 /** Counts repeats of the same step. A new step is logged and recorded as an Event. */
-const noteStep = ({ ctx, decision, memory, fields }: Planned): void => {
+const trackStep = ({ ctx, decision, memory: history, fields }: PlannedReconcile): void => {
   const { step } = decision;
   const text = JSON.stringify(step, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
-  memory.repeats = text === memory.lastStep ? memory.repeats + 1 : 0;
-  memory.lastStep = text;
-  if (memory.repeats > 0) return;
+  history.repeats = text === history.lastStep ? history.repeats + 1 : 0;
+  history.lastStep = text;
+  if (history.repeats > 0) return;
   const detail = step.do === 'BringUp' ? step.places.map(({ member }) => member.name) : undefined;
   ctx.log.info({ ...fields, detail }, 'step');
   const etcdCluster = clusterReference(decision);
   for (const one of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
-    const words = wordsFor(one);
-    if (words !== undefined && etcdCluster !== undefined) {
-      ctx.announce(etcdCluster, {
-        ...words,
+    const event = eventForStep(one);
+    if (event !== undefined && etcdCluster !== undefined) {
+      ctx.recordEvent(etcdCluster, {
+        ...event,
         action: one.do,
-        essential: ESSENTIAL.has(one.do),
+        essential: ESSENTIAL_STEPS.has(one.do),
         details: eventDetails(one),
       });
     }
@@ -170,17 +179,23 @@ const noteStep = ({ ctx, decision, memory, fields }: Planned): void => {
  * Executes the step. A rejection that is likely to recur is returned as an outcome, and other errors fail the
  * reconcile.
  */
-const attempt = async ({ ctx, decision, memory, signal, fields }: Planned): Promise<Outcome | 'plan again'> => {
+const tryStep = async ({
+  ctx,
+  decision,
+  memory: history,
+  signal,
+  fields,
+}: PlannedReconcile): Promise<Outcome | 'plan again'> => {
   try {
-    if (LONG_STEPS.includes(decision.step.do)) return await act(ctx, decision, signal);
-    return await withLimit(ctx.clock, STEP_MS, signal, (limited) => act(ctx, decision, limited));
+    if (LONG_STEPS.includes(decision.step.do)) return await executeStep(ctx, decision, signal);
+    return await withTimeout(ctx.clock, STEP_TIMEOUT_MS, signal, (limited) => executeStep(ctx, decision, limited));
   } catch (error) {
-    if (isKubeError(error, ...STALE)) return 'plan again';
-    const othersGoFirst = decision.canWait === true && !memory.failedAt.has(decision.rule);
-    memory.failedAt.set(decision.rule, ctx.clock.elapsed());
+    if (isKubeError(error, ...STALE_READ_ERRORS)) return 'plan again';
+    const shouldTryOtherRules = decision.canWait === true && !history.failedAt.has(decision.rule);
+    history.failedAt.set(decision.rule, ctx.clock.elapsed());
     if (!(error instanceof KubeError || error instanceof EtcdError)) throw error;
-    if (signal.aborted || !isKubeError(error, ...REFUSALS)) throw error;
-    if (!othersGoFirst) return { was: 'refused', fault: { reason: 'WriteRefused', message: error.message } };
+    if (signal.aborted || !isKubeError(error, ...REJECTION_REASONS)) throw error;
+    if (!shouldTryOtherRules) return { was: 'refused', cause: { reason: 'WriteRefused', message: error.message } };
     // Reporting this rejection in the status would hide what a lower-priority rule reports, such as the advice for
     // quorum loss.
     ctx.log.warn({ ...fields, message: error.message }, 'step refused, trying other rules first');
@@ -188,35 +203,35 @@ const attempt = async ({ ctx, decision, memory, signal, fields }: Planned): Prom
   }
 };
 
-const carryOut = async (planned: Planned): Promise<ReconcileResult> => {
-  const { ctx, decision, memory, signal, fields } = planned;
+const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
+  const { ctx, decision, memory: history, signal, fields } = planned;
   const { log } = ctx;
   const { step } = decision;
-  noteStep(planned);
-  const outcome = await attempt(planned);
-  if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_MS };
-  if (WRITING.includes(step.do)) memory.lastWritten = ctx.clock.elapsed();
+  trackStep(planned);
+  const outcome = await tryStep(planned);
+  if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_READ_REQUEUE_MS };
+  if (STATUS_WRITING_STEPS.includes(step.do)) history.lastWritten = ctx.clock.elapsed();
   if (outcome.was === 'done') {
     // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
     // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
-    if (step.do === 'MoveLeader') memory.leader = step.to;
-    if (memory.repeats < MAX_REPEATS)
+    if (step.do === 'MoveLeader') history.leader = step.to;
+    if (history.repeats < MAX_REPEATS)
       return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
-    if (memory.repeats === MAX_REPEATS)
-      log.warn({ ...fields, repeats: memory.repeats }, 'a successful step keeps being planned, which is a bug');
-    return { decision, outcome: 'early', requeueAfterMs: REPEATED_MS };
+    if (history.repeats === MAX_REPEATS)
+      log.warn({ ...fields, repeats: history.repeats }, 'a successful step keeps being planned, which is a bug');
+    return { decision, outcome: 'early', requeueAfterMs: REPEATED_STEP_REQUEUE_MS };
   }
-  const fault = outcome.was === 'refused' ? outcome.fault : undefined;
-  if (outcome.was === 'early' && memory.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
-  if (fault !== undefined) log.warn({ ...fields, reason: fault.reason, message: fault.message }, 'step refused');
-  const dueMs = await record(ctx, decision, memory, signal, fault);
-  const refusedMs = step.do === 'GrowVolumes' ? NOT_GROWN_MS : REFUSED_MS;
-  const ownMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
+  const cause = outcome.was === 'refused' ? outcome.cause : undefined;
+  if (outcome.was === 'early' && history.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
+  if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
+  const dueMs = await updateStatus(ctx, decision, history, signal, cause);
+  const refusedMs = step.do === 'GrowVolumes' ? EXPANSION_REJECTED_REQUEUE_MS : REJECTED_REQUEUE_MS;
+  const delayMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
   return {
     decision,
     outcome: outcome.was,
-    reason: fault?.reason ?? reasonOf(step),
-    requeueAfterMs: Math.min(ownMs, dueMs ?? ownMs),
+    reason: cause?.reason ?? reasonOf(step),
+    requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs),
   };
 };
 
@@ -229,76 +244,76 @@ export type ReconcileListeners = {
 
 export const createReconciler = (
   ctx: ControllerContext,
-  settledMs: () => number,
+  resyncMs: () => number,
   listeners: ReconcileListeners = {},
 ): Reconciler => {
   const ownership = createSecretOwnership(ctx);
-  const trail = createChangeTrail(ctx, (end) => listeners.onChangeEnd?.(end));
-  const memories = new Map<string, Memory>();
-  const memoryOf = (key: string): Memory => {
-    const present = memories.get(key);
+  const tracer = createChangeTracer(ctx, (end) => listeners.onChangeEnd?.(end));
+  const histories = new Map<string, ReconcileHistory>();
+  const getHistory = (key: string): ReconcileHistory => {
+    const present = histories.get(key);
     if (present !== undefined) return present;
-    const fresh: Memory = {
+    const fresh: ReconcileHistory = {
       lastStep: '',
       repeats: 0,
       lastWritten: undefined,
-      announced: new Set(),
-      worries: new Set(),
+      reportedProblems: new Set(),
+      reportedClusterProblems: new Set(),
       leader: undefined,
       failedAt: new Map(),
     };
-    memories.set(key, fresh);
+    histories.set(key, fresh);
     return fresh;
   };
 
-  const noteLeader = ({ clusterState }: Decision, memory: Memory): void => {
+  const trackLeader = ({ clusterState }: Decision, history: ReconcileHistory): void => {
     const { leaderID } = clusterState;
     if (leaderID === undefined) return;
-    if (memory.leader !== undefined && memory.leader !== leaderID) listeners.onLeaderChange?.();
-    memory.leader = leaderID;
+    if (history.leader !== undefined && history.leader !== leaderID) listeners.onLeaderChange?.();
+    history.leader = leaderID;
   };
 
-  const take = async (
-    through: ControllerContext,
+  const dispatchStep = async (
+    tracedCtx: ControllerContext,
     cluster: ClusterName,
     decision: Decision,
     signal: AbortSignal,
   ): Promise<ReconcileResult> => {
     const key = clusterKey(cluster);
-    const memory = memoryOf(key);
+    const history = getHistory(key);
     const { step } = decision;
-    remember(ctx, decision);
-    noteLeader(decision, memory);
+    trackRevisions(ctx, decision);
+    trackLeader(decision, history);
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: Planned = { ctx: through, decision, memory, signal, fields };
-    const violation = brokenInvariant(decision.clusterState, step);
-    if (violation !== undefined) return await refuse(planned, violation);
-    if (step.do === 'Settled') return await rest(planned, settledMs());
-    if (step.do === 'AskHuman') return await rest(planned, ASKING_MS);
-    if (step.do === 'Wait') return await rest(planned, step.recheckMs ?? settledMs());
-    return await carryOut(planned);
+    const planned: PlannedReconcile = { ctx: tracedCtx, decision, memory: history, signal, fields };
+    const violation = findViolation(decision.clusterState, step);
+    if (violation !== undefined) return await reportViolation(planned, violation);
+    if (step.do === 'Settled') return await recordIdle(planned, resyncMs());
+    if (step.do === 'AskHuman') return await recordIdle(planned, MANUAL_ACTION_REQUEUE_MS);
+    if (step.do === 'Wait') return await recordIdle(planned, step.recheckMs ?? resyncMs());
+    return await runStep(planned);
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
-    const { failedAt } = memoryOf(clusterKey(cluster));
-    for (const [rule, at] of failedAt) if (ctx.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
+    const { failedAt } = getHistory(clusterKey(cluster));
+    for (const [rule, at] of failedAt) if (ctx.clock.elapsed() - at >= RULE_FAILURE_TTL_MS) failedAt.delete(rule);
     const observed = await observe(ctx, cluster, signal);
     const failedRules = [...failedAt.keys()];
     const decision = await preflight(ctx, plan(observed, failedRules), failedRules, signal);
     const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };
     const nowMs = (): number => since.now + ctx.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];
-    const traceID = await trail.traceOf(cluster, decision, signal);
-    const through = ctx.tracing === undefined ? ctx : { ...recordingCalls(ctx, calls, nowMs), traceID };
-    const traced = (of: { decision: Decision; outcome: string }, error?: string): Promise<void> =>
-      trail.passed(cluster, { ...of, startMs: since.now, endMs: nowMs(), calls, error }, signal);
+    const traceID = await tracer.getTraceID(cluster, decision, signal);
+    const tracedCtx = ctx.tracing === undefined ? ctx : { ...withCallSpans(ctx, calls, nowMs), traceID };
+    const recordTrace = (of: { decision: Decision; outcome: string }, error?: string): Promise<void> =>
+      tracer.recordReconcile(cluster, { ...of, startMs: since.now, endMs: nowMs(), calls, error }, signal);
     try {
-      const result = await take(through, cluster, decision, signal);
-      await traced(result, result.outcome === 'refused' ? result.reason : undefined);
+      const result = await dispatchStep(tracedCtx, cluster, decision, signal);
+      await recordTrace(result, result.outcome === 'refused' ? result.reason : undefined);
       await ownership.ensure(decision.clusterState.observed, signal);
       return result;
     } catch (error) {
-      await traced({ decision, outcome: 'failed' }, errorType(error));
+      await recordTrace({ decision, outcome: 'failed' }, errorType(error));
       throw error;
     }
   };
@@ -306,8 +321,8 @@ export const createReconciler = (
   return {
     run,
     forget: (cluster) => {
-      memories.delete(clusterKey(cluster));
-      trail.forget(cluster);
+      histories.delete(clusterKey(cluster));
+      tracer.forget(cluster);
       ownership.forget(cluster);
     },
   };

@@ -2,7 +2,7 @@
 import type { Kube, KubeObject, Resource } from '../ports/kube.ts';
 import { type Cache, FIELD_MANAGER } from './context.ts';
 
-type Read = {
+type ObjectWithStatus = {
   readonly metadata: {
     readonly name: string;
     readonly namespace?: string;
@@ -17,14 +17,14 @@ export const patchStatus = async <T extends KubeObject>(
   kube: Pick<Kube, 'mergePatch'>,
   resource: Resource<T>,
   cache: Pick<Cache<T>, 'observe'>,
-  { metadata: { name, namespace = '', uid, resourceVersion }, status: before = {} }: Read,
+  { metadata: { name, namespace = '', uid, resourceVersion }, status: before = {} }: ObjectWithStatus,
   status: object,
   signal: AbortSignal,
 ): Promise<void> => {
   cache.observe(
     await kube.mergePatch<T>(
       { resource, namespace, name },
-      { metadata: { uid, resourceVersion }, status: mergeTo(before, status) },
+      { metadata: { uid, resourceVersion }, status: buildMergePatch(before, status) },
       { subresource: 'status', signal, fieldManager: FIELD_MANAGER },
     ),
   );
@@ -34,14 +34,14 @@ export const patchStatus = async <T extends KubeObject>(
  * Builds the JSON merge patch that turns `before` into `after`. Keys missing from `after` are set to null at every
  * depth, and arrays are replaced whole.
  */
-export const mergeTo = (before: object, after: object): Record<string, unknown> => {
+export const buildMergePatch = (before: object, after: object): Record<string, unknown> => {
   const old = before as Record<string, unknown>;
   const next = after as Record<string, unknown>;
   const patch: Record<string, unknown> = {};
   for (const key of Object.keys(old)) if (next[key] === undefined) patch[key] = null;
   for (const [key, value] of Object.entries(next)) {
     if (value === undefined) continue;
-    patch[key] = isRecord(value) && isRecord(old[key]) ? mergeTo(old[key], value) : value;
+    patch[key] = isRecord(value) && isRecord(old[key]) ? buildMergePatch(old[key], value) : value;
   }
   return patch;
 };

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { restartPart } from '../../api/restart-part.ts';
+import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { sortedJson } from '../../api/sorted-json.ts';
 
 const contentHash = (value: unknown): string =>
@@ -39,7 +39,7 @@ const restartHashes = new WeakMap<EtcdMember['spec'], string>();
 export const restartHash = (spec: EtcdMember['spec']): string => {
   const known = restartHashes.get(spec);
   if (known !== undefined) return known;
-  const hash = contentHash(restartPart(spec));
+  const hash = contentHash(restartRelevantSpec(spec));
   restartHashes.set(spec, hash);
   return hash;
 };

@@ -11,7 +11,7 @@ import { defragPolicyKind } from './defragmentation/policies.ts';
 import { defragKind } from './defragmentation/status.ts';
 import { trimNode } from './observe/nodes.ts';
 import { restoreKind } from './restore/restores.ts';
-import { trimClaim } from './snapshots/last-snapshots.ts';
+import { trimEtcdCluster } from './snapshots/last-snapshots.ts';
 import { scheduleKind } from './snapshots/schedules.ts';
 import { snapshotKind } from './snapshots/snapshot-jobs.ts';
 
@@ -23,7 +23,7 @@ export const ownKey = ({ metadata }: Stored<KubeObject>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: metadata.name });
 
 /** Maps an object to the key of the object named by the given label. */
-export const labelled =
+export const keyFromLabel =
   (label: string) =>
   ({ metadata }: Stored<KubeObject>): string | undefined => {
     const name = metadata.labels?.[label];
@@ -31,19 +31,19 @@ export const labelled =
   };
 
 /** Maps a Pod or volume to the key of the cluster in its label. */
-export const labelledCluster = labelled(LABELS.cluster);
+export const clusterKeyFromLabel = keyFromLabel(LABELS.cluster);
 
 export const clusterOfMember = ({ metadata, spec }: Stored<EtcdMember>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterName });
 
-export const referredCluster = ({
+export const clusterKeyFromRef = ({
   metadata,
   spec,
 }: Stored<KubeObject & { spec: { clusterRef: { name: string } } }>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name });
 
 /** Starts an informer cache for each kind, across all namespaces unless one is given. */
-export const startWatches = (of: {
+export const startWatches = (options: {
   readonly kube: Kube;
   readonly namespace: string | undefined;
   readonly onIncident: (incident: WatchIncident) => void;
@@ -55,37 +55,41 @@ export const startWatches = (of: {
     trim?: (object: Stored<T>) => void,
   ): WatchCache<T> =>
     startWatchCache<T>({
-      kube: of.kube,
+      kube: options.kube,
       resource,
-      namespace: resource.namespaced ? of.namespace : undefined,
+      namespace: resource.namespaced ? options.namespace : undefined,
       trim,
       labelSelector,
       index,
-      onIncident: of.onIncident,
+      onIncident: options.onIncident,
     });
   return {
-    claims: watch(resources.etcdclusters, ownKey, undefined, trimClaim),
+    claims: watch(resources.etcdclusters, ownKey, undefined, trimEtcdCluster),
     members: watch(kinds.members, clusterOfMember),
     quorums: watch(kinds.quorums, ownKey),
-    pods: watch<Pod>(resources.pods, labelledCluster, SELECTORS.pods),
-    volumes: watch<PersistentVolumeClaim>(resources.persistentvolumeclaims, labelledCluster, SELECTORS.volumes),
-    foreignPods: watch<Pod>(resources.pods, labelledCluster, SELECTORS.foreign),
-    foreignVolumes: watch<PersistentVolumeClaim>(resources.persistentvolumeclaims, labelledCluster, SELECTORS.foreign),
+    pods: watch<Pod>(resources.pods, clusterKeyFromLabel, SELECTORS.pods),
+    volumes: watch<PersistentVolumeClaim>(resources.persistentvolumeclaims, clusterKeyFromLabel, SELECTORS.volumes),
+    foreignPods: watch<Pod>(resources.pods, clusterKeyFromLabel, SELECTORS.foreign),
+    foreignVolumes: watch<PersistentVolumeClaim>(
+      resources.persistentvolumeclaims,
+      clusterKeyFromLabel,
+      SELECTORS.foreign,
+    ),
     retainedVolumes: watch<PersistentVolumeClaim>(
       resources.persistentvolumeclaims,
-      labelled(LABELS.retained),
+      keyFromLabel(LABELS.retained),
       SELECTORS.retained,
     ),
     // No label selector, because a user may have created an unrelated budget with the cluster's name and without our
     // labels.
     budgets: watch(resources.poddisruptionbudgets, ownKey),
     nodes: watch<Node>(resources.nodes, () => undefined, undefined, trimNode),
-    restores: watch(restoreKind, referredCluster),
-    defrags: watch(defragKind, referredCluster),
-    defragPolicies: watch(defragPolicyKind, referredCluster),
-    snapshots: watch(snapshotKind, referredCluster),
-    schedules: watch(scheduleKind, referredCluster),
-    jobs: watch(resources.jobs, labelled(SNAPSHOT_OF_LABEL), SNAPSHOT_LABEL),
+    restores: watch(restoreKind, clusterKeyFromRef),
+    defrags: watch(defragKind, clusterKeyFromRef),
+    defragPolicies: watch(defragPolicyKind, clusterKeyFromRef),
+    snapshots: watch(snapshotKind, clusterKeyFromRef),
+    schedules: watch(scheduleKind, clusterKeyFromRef),
+    jobs: watch(resources.jobs, keyFromLabel(SNAPSHOT_OF_LABEL), SNAPSHOT_LABEL),
   };
 };
 

@@ -6,7 +6,7 @@ import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER } from '../../api/names.ts';
-import { memberNote, untilLabel } from '../../api/retained-notes.ts';
+import { formatRetainedMember, formatRetainedUntil } from '../../api/retained-volume.ts';
 import type { Observed } from '../core/cluster/observed.ts';
 import { type ClusterState, classify } from '../core/cluster/state.ts';
 import type { ObjectName, Retention } from '../core/cluster/steps.ts';
@@ -16,15 +16,15 @@ import { quorumStatus } from '../core/report/report.ts';
 import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
-import { mergeTo } from './status-patch.ts';
+import { buildMergePatch } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
 /**
  * The outcome of a step that deletes objects. The watch event triggers the next reconcile, whereas an immediate requeue
  * would only repeat the step.
  */
-export const ASKED_TO_GO: Outcome = { was: 'done', recheckMs: 200 };
-const DELETED_REMEMBERED = 2_000;
+export const DELETION_REQUESTED: Outcome = { was: 'done', recheckMs: 200 };
+const MAX_TRACKED_DELETIONS = 2_000;
 
 export type Outcome =
   /** The step succeeded. Requeue immediately, or after `recheckMs`. */
@@ -32,7 +32,7 @@ export type Outcome =
   /** The step cannot run yet. Retry after `recheckMs`. */
   | { readonly was: 'early'; readonly recheckMs: number; readonly why: string }
   /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
-  | { readonly was: 'refused'; readonly fault: Cause };
+  | { readonly was: 'refused'; readonly cause: Cause };
 
 export type StepContext = {
   readonly ctx: ControllerContext;
@@ -42,7 +42,7 @@ export type StepContext = {
 };
 
 /** Stores the object returned by a write in the cache, so that the next reconcile sees this one's changes. */
-export const keep = <T extends KubeObject>(cache: Cache<T>, object: Stored<T>): void => cache.observe(object);
+export const updateCache = <T extends KubeObject>(cache: Cache<T>, object: Stored<T>): void => cache.observe(object);
 
 export const patchPod = async (
   { ctx, observed, signal }: StepContext,
@@ -50,7 +50,7 @@ export const patchPod = async (
   metadata: Record<string, unknown>,
 ): Promise<void> => {
   try {
-    keep(
+    updateCache(
       ctx.caches.pods,
       await ctx.kube.mergePatch<Pod>(
         { resource: resources.pods, namespace: observed.namespace, name: pod.name },
@@ -71,7 +71,7 @@ export const patchVolume = async (
   metadata: Record<string, unknown>,
 ): Promise<boolean> => {
   try {
-    keep(
+    updateCache(
       ctx.caches.volumes,
       await ctx.kube.mergePatch<PersistentVolumeClaim>(
         { resource: resources.persistentvolumeclaims, namespace: observed.namespace, name },
@@ -90,7 +90,7 @@ export const patchVolume = async (
  * Raises the volume's revision floor, below which its member must never start, to the highest observed revision. It
  * never lowers it.
  */
-export const raiseFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
+export const raiseRevisionFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
   const highest = stepCtx.ctx.revisions.get(volume);
   const present = stepCtx.observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
   if (highest === undefined || present === undefined || highest <= (present.revisionFloor ?? -1n)) return;
@@ -108,7 +108,7 @@ export const deleteObject = async (
   ctx.deleted.add(uid);
   // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
   for (const old of ctx.deleted) {
-    if (ctx.deleted.size <= DELETED_REMEMBERED) break;
+    if (ctx.deleted.size <= MAX_TRACKED_DELETIONS) break;
     ctx.deleted.delete(old);
   }
 };
@@ -125,14 +125,14 @@ export const deleteAll = async (
  * Replaces the EtcdQuorum's status. The write conflicts if the object has changed since this reconcile read it, so two
  * processes can never both record a bootstrap attempt or an operation.
  */
-export const writeQuorum = async (
+export const writeQuorumStatus = async (
   { ctx, observed, signal }: Pick<StepContext, 'ctx' | 'observed' | 'signal'>,
   status: EtcdQuorumStatus,
 ): Promise<void> => {
   const stored = ctx.caches.quorums.get(observed.namespace, observed.cluster);
   if (stored === undefined)
     throw new KubeError('NotFound', `EtcdQuorum ${observed.namespace}/${observed.cluster} not found`);
-  keep(
+  updateCache(
     ctx.caches.quorums,
     await ctx.kube.mergePatch<EtcdQuorum>(
       { resource: kinds.quorums, namespace: observed.namespace, name: observed.cluster },
@@ -142,14 +142,14 @@ export const writeQuorum = async (
           uid: stored.metadata.uid,
           resourceVersion: observed.quorum?.resourceVersion ?? stored.metadata.resourceVersion,
         },
-        status: mergeTo(stored.status ?? {}, status),
+        status: buildMergePatch(stored.status ?? {}, status),
       },
       { subresource: 'status', signal, fieldManager: FIELD_MANAGER },
     ),
   );
 };
 
-export const writeMember = async (
+export const writeMemberStatus = async (
   { ctx, observed, signal }: Pick<StepContext, 'ctx' | 'observed' | 'signal'>,
   member: ObjectName,
   status: EtcdMemberStatus,
@@ -157,7 +157,7 @@ export const writeMember = async (
   const stored = ctx.caches.members.get(observed.namespace, member.name);
   if (stored === undefined || stored.metadata.uid !== member.uid) return;
   try {
-    keep(
+    updateCache(
       ctx.caches.members,
       await ctx.kube.mergePatch<EtcdMember>(
         { resource: kinds.members, namespace: observed.namespace, name: member.name },
@@ -165,7 +165,7 @@ export const writeMember = async (
           // The API server ignores the UID in a write to a custom resource's status. Without the resource version, a
           // member that Crossplane has recreated under the same name would get the deleted member's status.
           metadata: { uid: member.uid, resourceVersion: stored.metadata.resourceVersion },
-          status: mergeTo(stored.status ?? {}, status),
+          status: buildMergePatch(stored.status ?? {}, status),
         },
         { subresource: 'status', signal, fieldManager: FIELD_MANAGER },
       ),
@@ -184,10 +184,10 @@ type QuorumChange = { readonly [Field in keyof EtcdQuorumStatus]?: EtcdQuorumSta
  */
 const reportedStatus = (decision: Decision, clusterState: ClusterState, change: QuorumChange): EtcdQuorumStatus => {
   const { quorum } = clusterState;
-  const written = (status: QuorumChange): EtcdQuorumStatus =>
+  const withoutUndefined = (status: QuorumChange): EtcdQuorumStatus =>
     Object.fromEntries(Object.entries(status).filter(([, value]) => value !== undefined));
-  if (quorum === undefined) return written(change);
-  const changed = { ...quorum, status: written({ ...quorum.status, ...change }) };
+  if (quorum === undefined) return withoutUndefined(change);
+  const changed = { ...quorum, status: withoutUndefined({ ...quorum.status, ...change }) };
   // After a recovery or restore, the slots hold different members. Classify them again, because against the old status
   // they would be reported as foreign or lost.
   const isSwitched =
@@ -197,28 +197,31 @@ const reportedStatus = (decision: Decision, clusterState: ClusterState, change: 
   const after = isSwitched
     ? classify({ ...clusterState.observed, quorum: changed })
     : { ...clusterState, quorum: changed };
-  const said = quorumStatus({ ...decision, clusterState: after });
-  return written({ ...(said?.status ?? changed.status), ...change });
+  const report = quorumStatus({ ...decision, clusterState: after });
+  return withoutUndefined({ ...(report?.status ?? changed.status), ...change });
 };
 
 /**
  * Writes a status change to the EtcdQuorum. Pass `clusterState` if the step itself has changed the state that the
  * planner saw.
  */
-export const changeQuorum = (
+export const patchQuorumStatus = (
   stepCtx: StepContext,
   change: QuorumChange,
   clusterState: ClusterState = stepCtx.decision.clusterState,
 ): Promise<void> => {
   const { ctx, decision } = stepCtx;
-  return writeQuorum(stepCtx, withPastChange(decision, reportedStatus(decision, clusterState, change), ctx.traceID));
+  return writeQuorumStatus(
+    stepCtx,
+    withPastChange(decision, reportedStatus(decision, clusterState, change), ctx.traceID),
+  );
 };
 
 /**
  * Applies the EtcdMember's finalizer, the references to its Pod and volume, and the EtcdCluster's UID in one request.
  * This must happen before the Pod and volume are created, because the finalizer ensures that they are cleaned up.
  */
-export const claimSlot = async (
+export const reserveSlot = async (
   stepCtx: StepContext,
   member: ObjectName,
   refs: readonly EtcdMemberResourceRef[],
@@ -227,7 +230,7 @@ export const claimSlot = async (
   const clusterUID =
     decision.clusterState.quorum?.controllerUID ??
     observed.members.find(({ name }) => name === member.name)?.firstClusterUID;
-  keep(
+  updateCache(
     ctx.caches.members,
     await ctx.kube.apply<EtcdMember>(
       kinds.members,
@@ -248,14 +251,14 @@ export const claimSlot = async (
   );
 };
 
-export const createOnce = async <T extends KubeObject>(
+export const createIfAbsent = async <T extends KubeObject>(
   { ctx, signal }: StepContext,
   resource: Resource<T>,
   cache: Cache<T>,
   object: T,
 ): Promise<void> => {
   try {
-    keep(cache, await ctx.kube.create(resource, object, { signal, fieldManager: FIELD_MANAGER }));
+    updateCache(cache, await ctx.kube.create(resource, object, { signal, fieldManager: FIELD_MANAGER }));
   } catch (error) {
     // Names are never reused, so an earlier attempt of this step created the object.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
@@ -266,7 +269,7 @@ export const createOnce = async <T extends KubeObject>(
  * Retains a volume by removing its cluster label, which detaches it from its member. If `of` is set, a later cluster
  * with the same name can resume from it.
  */
-export const retain = (
+export const retainVolume = (
   stepCtx: StepContext,
   volume: ObjectName,
   { until, of }: Partial<Retention> = {},
@@ -275,15 +278,15 @@ export const retain = (
     labels: {
       [LABELS.cluster]: null,
       [LABELS.retained]: stepCtx.observed.cluster,
-      ...(until === undefined ? {} : { [LABELS.retainedUntil]: untilLabel(until) }),
+      ...(until === undefined ? {} : { [LABELS.retainedUntil]: formatRetainedUntil(until) }),
     },
-    ...(of === undefined ? {} : { annotations: { [ANNOTATIONS.retainedMember]: memberNote(of) } }),
+    ...(of === undefined ? {} : { annotations: { [ANNOTATIONS.retainedMember]: formatRetainedMember(of) } }),
   });
 
 export const deletePods = async (stepCtx: StepContext, pods: readonly ObjectName[]): Promise<void> => {
   await Promise.all(
     pods.map(async (pod) => {
-      await raiseFloor(stepCtx, pod.name);
+      await raiseRevisionFloor(stepCtx, pod.name);
       await deleteObject(stepCtx, resources.pods, pod);
     }),
   );

@@ -4,40 +4,40 @@
  */
 import type { ClusterState } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
-import { passwordsKept, shownToFriends } from './invariants/access.ts';
-import { alone, bornOnce, restoredOnce } from './invariants/bootstrap.ts';
-import { dataBeforeWrites, dataReadable, provenBeforeServing } from './invariants/data.ts';
-import { nothingForgotten, volumesKept } from './invariants/deletion.ts';
+import { certificatesTrusted, passwordStoredFirst } from './invariants/access.ts';
+import { bootstrappedOnce, noForeignMembers, restoredOnce } from './invariants/bootstrap.ts';
+import { dataBeforeWrites, dataReadable, verifiedBeforeServing } from './invariants/data.ts';
+import { finalizerRemovedLast, volumesKept } from './invariants/deletion.ts';
 import type { Invariant } from './invariants/invariant.ts';
-import { oneChange, orphansOnly, quorumKept } from './invariants/membership.ts';
+import { oneChangeAtATime, orphansOnly, quorumKept } from './invariants/membership.ts';
 import { recoveredWithConsent } from './invariants/recovery.ts';
 import { replacedWithConsent } from './invariants/restore-in-place.ts';
-import { returnedWhole } from './invariants/return.ts';
 import { takenOverWithConsent } from './invariants/takeover.ts';
+import { retainedVolumesKept } from './invariants/undelete.ts';
 
 const INVARIANTS: readonly Invariant[] = [
   dataBeforeWrites,
   quorumKept,
-  oneChange,
+  oneChangeAtATime,
   orphansOnly,
-  bornOnce,
-  alone,
-  provenBeforeServing,
+  bootstrappedOnce,
+  noForeignMembers,
+  verifiedBeforeServing,
   volumesKept,
-  nothingForgotten,
+  finalizerRemovedLast,
   restoredOnce,
-  shownToFriends,
+  certificatesTrusted,
   dataReadable,
   recoveredWithConsent,
-  passwordsKept,
+  passwordStoredFirst,
   replacedWithConsent,
-  returnedWhole,
+  retainedVolumesKept,
   takenOverWithConsent,
 ];
 
 /** Returns the first invariant that the step would violate, with the cause, or undefined if the step is allowed. */
-export const brokenInvariant = (s: ClusterState, step: Step): string | undefined => {
-  for (const { name, broken } of INVARIANTS) {
+export const findViolation = (s: ClusterState, step: Step): string | undefined => {
+  for (const { name, check: broken } of INVARIANTS) {
     const why = broken(s, step);
     if (why !== undefined) return `${name}: ${why}`;
   }

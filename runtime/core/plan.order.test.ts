@@ -10,7 +10,7 @@ import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedRet
 import { classify } from './cluster/state.ts';
 import type { ObservedCertificate, ObservedSecret } from './cluster/trust.ts';
 import { PHASES, plan } from './plan.ts';
-import { settledConfig } from './pods/member-config.ts';
+import { restartConfig } from './pods/member-config.ts';
 
 /** Slot `i` of a healthy cluster. `pod` describes the state of its Pod. */
 const voter = (i: number, pod = 'running ready voter proven'): string => {
@@ -18,10 +18,10 @@ const voter = (i: number, pod = 'running ready voter proven'): string => {
   const token = id.repeat(5);
   return `slot ${i} inc=${token} id=${id}1 phase=Voter begun=${token} | pod ${token} ${pod} | answers c1/${id}1@9 leader=a1 | volume ${token} id=${id}1`;
 };
-const SILENT = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1';
+const UNRESPONSIVE = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1';
 const DEAD = 'slot 2 inc=ccccc id=c1 phase=Voter';
 const LIST = 'list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1';
-const FORMED = ['formed c1', 'want 3', LIST, 'budget 2'];
+const BOOTSTRAPPED = ['formed c1', 'want 3', LIST, 'budget 2'];
 
 const observed = (...lines: readonly string[]): Observed => parseObserved(lines.join('\n'));
 
@@ -52,7 +52,7 @@ const locked = (of: Observed): Observed => {
   const s = classify(of);
   const configOf = (name: string, { incarnation }: ObservedPod): string | undefined => {
     const slot = s.slots.find(({ member }) => member.name === name);
-    return slot === undefined ? undefined : settledConfig(s, slot, incarnation)?.text;
+    return slot === undefined ? undefined : restartConfig(s, slot, incarnation)?.text;
   };
   return {
     ...of,
@@ -91,7 +91,7 @@ const signed: ObservedSecret = {
   authorities: [{ fingerprint: 'ca', subject: 'CN=ca', notAfter: Number.MAX_SAFE_INTEGER, pem: '<ca>\n' }],
 };
 
-const changedAuthority = (now: number): ObservedCertificate => ({
+const changedCA = (now: number): ObservedCertificate => ({
   role: 'client',
   secretName: 'clients',
   version: '1',
@@ -99,7 +99,7 @@ const changedAuthority = (now: number): ObservedCertificate => ({
   inUse: known({ name: 'demo-client-in-use', version: '1', ours: true, changedAt: now, secret: signed }),
 });
 
-const restoreAsked: NonNullable<Observed['restores']> = [
+const pendingRestores: NonNullable<Observed['restores']> = [
   {
     name: 'back',
     uid: 'r1',
@@ -115,7 +115,7 @@ const restoreAsked: NonNullable<Observed['restores']> = [
   },
 ];
 
-const ofAnother: Observed['foreign'] = [{ kind: 'Pod', name: 'demo-x', serving: true, slot: undefined }];
+const foreignPods: Observed['foreign'] = [{ kind: 'Pod', name: 'demo-x', serving: true, slot: undefined }];
 
 /** A retained volume of a deleted cluster. Without `until`, it never expires. */
 const retained = (until: number | undefined): ObservedRetained => ({
@@ -132,7 +132,7 @@ type Order = { readonly both: () => Observed } | { readonly free: string };
 const ORDER: Readonly<Record<string, Order>> = {
   'deleteUnusedEarly, deleteCluster': {
     both: () => ({
-      ...observed(...FORMED, voter(0).replace('slot 0', 'slot 0 deleting')),
+      ...observed(...BOOTSTRAPPED, voter(0).replace('slot 0', 'slot 0 deleting')),
       etcdCluster: known({ exists: false }),
       early: {
         volumes: [],
@@ -145,7 +145,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'closeToClients, keepLostVolumes': {
     both: () =>
       observed(
-        ...FORMED,
+        ...BOOTSTRAPPED,
         voter(0, 'running ready voter'),
         voter(1),
         'slot 2 deleting inc=ccccc | volume ddddd cluster=c0',
@@ -172,15 +172,15 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
   'takeOver, foreignMembers': {
-    both: () => ({ ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: ofAnother }),
+    both: () => ({ ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: foreignPods }),
   },
   'foreignMembers, bringBack': {
-    both: () => ({ ...observed('want 1', 'slot 0'), foreign: ofAnother, retained: known([retained(undefined)]) }),
+    both: () => ({ ...observed('want 1', 'slot 0'), foreign: foreignPods, retained: known([retained(undefined)]) }),
   },
   'bringBack, restoreInPlace': { free: 'a cluster that resumes from retained volumes has no restore yet' },
   'restoreInPlace, useCertificates': {
     both: () => ({
-      ...withQuorum(observed(...FORMED, voter(0), voter(1), voter(2)), {
+      ...withQuorum(observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2)), {
         status: { operation: { id: 'op', kind: 'RestoreInPlace', target: 'demo-0', step: 'stopping', since } },
       }),
       certificates: [unreadable],
@@ -188,7 +188,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'useCertificates, checkPassword': {
     both: () => ({
-      ...observed(...FORMED, voter(0), voter(1), voter(2)),
+      ...observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2)),
       certificates: [unreadable],
       auth: { password: { known: true }, kept: known('missing'), accepted: 'none', enabled: known(true) },
     }),
@@ -215,12 +215,12 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () =>
       withPod(
         observed(
-          ...FORMED,
+          ...BOOTSTRAPPED,
           'list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1/learner',
           'operation AddMember demo-2 inc=ccccc',
           voter(0),
           voter(1),
-          SILENT,
+          UNRESPONSIVE,
         ),
         2,
         { metrics: known({ revision: 1n, isLearner: true, hasLeader: true }) },
@@ -237,31 +237,31 @@ const ORDER: Readonly<Record<string, Order>> = {
 
   'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
   'quorumLost, waitForMemberList': {
-    both: () => observed('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), SILENT),
+    both: () => observed('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), UNRESPONSIVE),
   },
 
   'setBudget, prepareRestore': {
     both: () => ({
       ...observed('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2)),
       agentImage: 'runtime:test',
-      restores: restoreAsked,
+      restores: pendingRestores,
     }),
   },
   'prepareRestore, clearCorruptAlarm': {
     both: () => ({
       ...observed(
-        ...FORMED,
+        ...BOOTSTRAPPED,
         'alarm CORRUPT b1',
         ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ` | hash ${i}/9/1 | volume`)),
       ),
       agentImage: 'runtime:test',
-      restores: restoreAsked,
+      restores: pendingRestores,
     }),
   },
   'clearCorruptAlarm, clearSpaceAlarm': {
     both: () =>
       observed(
-        ...FORMED,
+        ...BOOTSTRAPPED,
         'alarm CORRUPT b1',
         'alarm NOSPACE b1',
         ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | hash 7/9/1 | space 4/3/16 | volume')),
@@ -270,9 +270,9 @@ const ORDER: Readonly<Record<string, Order>> = {
 
   'deleteLeftovers, unknownMembers': { free: 'leftovers belong to no member that etcd lists' },
   'unknownMembers, replaceMember': {
-    both: () => observed(...FORMED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
+    both: () => observed(...BOOTSTRAPPED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
   },
-  'replaceMember, scale': { both: () => observed(...FORMED, 'want 5', voter(0), voter(1), DEAD) },
+  'replaceMember, scale': { both: () => observed(...BOOTSTRAPPED, 'want 5', voter(0), voter(1), DEAD) },
   'scale, removeOldMembers': {
     free: 'the second waits for the desired size, at which the first has nothing to do',
   },
@@ -281,7 +281,7 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () =>
       withPod(
         observed(
-          ...FORMED,
+          ...BOOTSTRAPPED,
           voter(0, 'running ready voter proven host=cordoned'),
           ...[1, 2].map((i) => voter(i, HOSTED)),
         ),
@@ -290,7 +290,8 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
   'writeMetadata, replacementBlocked': {
-    both: () => withPod(observed(...ONLY, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
+    both: () =>
+      withPod(observed(...SINGLE_MEMBER, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
   },
   'replacementBlocked, downgrade': {
     free: 'a replacement is only blocked while a member is unavailable, which stops both',
@@ -302,10 +303,10 @@ const ORDER: Readonly<Record<string, Order>> = {
   'collectCaChanges, rollOut': {
     both: () => {
       const client = { secretName: 'server', mutual: true };
-      const whole = withSpec(observed(...FORMED, voter(0), voter(1), voter(2)), { tls: { client } });
+      const healthy = withSpec(observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2)), { tls: { client } });
       return locked({
-        ...withPod(whole, 1, { trust: { client: '<old>\n' } }),
-        certificates: [changedAuthority(whole.now)],
+        ...withPod(healthy, 1, { trust: { client: '<old>\n' } }),
+        certificates: [changedCA(healthy.now)],
       });
     },
   },
@@ -320,12 +321,12 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'mutually exclusive: the first needs a member that is not serving, the second needs all of them serving',
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
-  'defragment, moveLeaderOnRequest': { both: () => fullAndAskedToLead('defrag now all') },
-  'moveLeaderOnRequest, spaceExhausted': { both: () => fullAndAskedToLead() },
+  'defragment, moveLeaderOnRequest': { both: () => fullWithLeadRequest('defrag now all') },
+  'moveLeaderOnRequest, spaceExhausted': { both: () => fullWithLeadRequest() },
   'spaceExhausted, growVolumes': {
     both: () => {
       const full = observed(
-        ...FORMED,
+        ...BOOTSTRAPPED,
         'alarm NOSPACE b1',
         ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | space 16/15/16 | volume')),
       );
@@ -348,16 +349,16 @@ const ORDER: Readonly<Record<string, Order>> = {
 };
 
 const HOSTED = 'running ready voter proven host=ready';
-const fullAndAskedToLead = (...more: readonly string[]): Observed =>
+const fullWithLeadRequest = (...more: readonly string[]): Observed =>
   observed(
-    ...FORMED,
+    ...BOOTSTRAPPED,
     'alarm NOSPACE b1',
     ...more,
     ...[0, 1, 2].map((i) =>
       voter(i, HOSTED).replace(' | volume', ' | space 16/15/16 | volume').replace('slot 1', 'slot 1 lead'),
     ),
   );
-const ONLY = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
+const SINGLE_MEMBER = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
 
 const neighbours = PHASES.flatMap(({ rules }) =>
   rules.flatMap(([above], i) => {
@@ -374,7 +375,7 @@ describe('rule order', () => {
       assert.ok(order, 'plan.order.test.ts has neither an example for this order nor a reason why it does not matter');
       const input = order.both();
       assert.equal(plan(input).rule, above);
-      assert.notEqual(below[1].answer(classify(input)), undefined, `${below[0]} returns no step in this state`);
+      assert.notEqual(below[1].evaluate(classify(input)), undefined, `${below[0]} returns no step in this state`);
     });
   }
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fc } from '../../test/property.ts';
+import { clusterDescriptions } from '../../test/scenarios/arbitraries.ts';
 import { parseObserved } from '../../test/scenarios/notation.ts';
-import { pictures } from '../../test/scenarios/pictures.ts';
 import { unknown } from './cluster/fact.ts';
 import type { Observed, ObservedPod } from './cluster/observed.ts';
 import type { Step } from './cluster/steps.ts';
-import { brokenInvariant } from './invariants.ts';
+import { findViolation } from './invariants.ts';
 import { plan } from './plan.ts';
 import { memberReport, memberStatus } from './report/member-report.ts';
 import { quorumStatus } from './report/report.ts';
@@ -24,7 +24,7 @@ const consequences = (observed: Observed): string => {
     rule: decision.rule,
     step: decision.step,
     sketch: decision.sketch,
-    veto: brokenInvariant(clusterState, decision.step),
+    veto: findViolation(clusterState, decision.step),
     quorum: quorumStatus(decision),
     members: clusterState.slots.map((slot) => [memberReport(clusterState, slot), memberStatus(clusterState, slot)]),
   });
@@ -47,7 +47,7 @@ const reversed = (observed: Observed): Observed => ({
  * Whether a step is destructive. StopWrongData is excluded because it takes a wrong response from etcd, so a missing
  * response cannot cause it.
  */
-const isHarmful = (step: Step): boolean => {
+const isDestructive = (step: Step): boolean => {
   switch (step.do) {
     case 'DeletePods':
       // Such a Pod has terminated or is not running, so nothing is lost by deleting it.
@@ -72,7 +72,7 @@ const isIdle = ({ do: what }: Step): boolean => what === 'Wait' || what === 'Ask
  * False if the Pod responds with the ID of a member that etcd lists under another name. Names are never reused, so that
  * response is the planner's only way to detect such a Pod.
  */
-const isHonest =
+const hasMatchingMemberID =
   ({ membership }: Observed) =>
   ({ name, etcd }: ObservedPod): boolean =>
     !etcd.known ||
@@ -83,16 +83,16 @@ const isHonest =
  * Whether the user deleted the EtcdMember and its Pod is unready, which is enough to replace it regardless of etcd's
  * response.
  */
-const wasGivenUp = ({ members }: Observed, target: string): boolean =>
+const isDeletedAndUnready = ({ members }: Observed, target: string): boolean =>
   members.some(({ name, deleting, pods }) => name === target && deleting && pods.every(({ ready }) => !ready));
 
 /** Copies of the observation, each with one fact turned unknown. */
-const forgetting = (observed: Observed): { readonly what: string; readonly observed: Observed }[] => [
+const withOneFactUnknown = (observed: Observed): { readonly what: string; readonly observed: Observed }[] => [
   { what: 'the EtcdCluster', observed: { ...observed, etcdCluster: unknown('timeout') } },
   { what: 'the namespace', observed: { ...observed, namespaceTerminating: unknown('timeout') } },
   { what: 'the member list', observed: { ...observed, membership: unknown('timeout') } },
   ...observed.members.flatMap((member, i) =>
-    member.pods.filter(isHonest(observed)).map((pod) => ({
+    member.pods.filter(hasMatchingMemberID(observed)).map((pod) => ({
       what: `the response of ${pod.name}`,
       observed: {
         ...observed,
@@ -108,7 +108,7 @@ const forgetting = (observed: Observed): { readonly what: string; readonly obser
 describe('plan, for any observation', () => {
   const holds = (property: (observed: Observed, input: string) => void): void => {
     fc.assert(
-      fc.property(pictures, (input) => property(parseObserved(input), input)),
+      fc.property(clusterDescriptions, (input) => property(parseObserved(input), input)),
       { numRuns },
     );
   };
@@ -116,7 +116,7 @@ describe('plan, for any observation', () => {
   it('returns a step that violates no invariant, and never throws', () => {
     holds((observed) => {
       const { clusterState, step } = plan(observed);
-      assert.equal(brokenInvariant(clusterState, step), undefined, text(step));
+      assert.equal(findViolation(clusterState, step), undefined, text(step));
     });
   });
 
@@ -146,16 +146,16 @@ describe('plan, for any observation', () => {
 
   it('never removes an object only because a fact is unknown', () => {
     holds((observed) => {
-      const knowing = plan(observed);
-      if (!isIdle(knowing.step)) return;
+      const baseline = plan(observed);
+      if (!isIdle(baseline.step)) return;
       // While a cluster is being deleted, the planner waits for deletions in progress and other steps can do no harm.
       // With a fact missing, it may also be unable to detect and report contradictory records.
-      if (knowing.step.do === 'Wait' && knowing.step.reason === 'Deleting') return;
-      if (knowing.rule === 'stopWrongData') return;
-      for (const { what, observed: less } of forgetting(observed)) {
+      if (baseline.step.do === 'Wait' && baseline.step.reason === 'Deleting') return;
+      if (baseline.rule === 'stopWrongData') return;
+      for (const { what, observed: less } of withOneFactUnknown(observed)) {
         const { step, rule } = plan(less);
-        if (step.do === 'BeginOperation' && wasGivenUp(less, step.target)) continue;
-        assert.ok(!isHarmful(step), `without ${what}: ${rule} ${text(step)} instead of ${text(knowing.step)}`);
+        if (step.do === 'BeginOperation' && isDeletedAndUnready(less, step.target)) continue;
+        assert.ok(!isDestructive(step), `without ${what}: ${rule} ${text(step)} instead of ${text(baseline.step)}`);
       }
     });
   });
@@ -174,7 +174,7 @@ describe('plan, for any observation', () => {
       ].join('\n'),
     );
     assert.equal(plan(settled).step.do, 'Settled');
-    for (const { what, observed } of forgetting(settled)) {
+    for (const { what, observed } of withOneFactUnknown(settled)) {
       assert.ok(isIdle(plan(observed).step), `without ${what}: ${text(plan(observed).step)}`);
     }
   });

@@ -31,7 +31,7 @@ import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.
 import { bringBack, deleteExpired } from './deletion/undelete.ts';
 import { commitEntry } from './members/commit-entry.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
-import { afterEnd } from './members/ending.ts';
+import { observedAfterEnd } from './members/end-operation.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
 import { removeOldMembers } from './members/old-members.ts';
 import { continueChange } from './members/operation.ts';
@@ -74,7 +74,8 @@ const phase = <S extends ClusterState>(
 
 const always = (_: ClusterState): _ is ClusterState => true;
 
-const isListedAndQuiet = (s: ClusterState): s is Listed => isListed(s) && s.quorum.status.operation === undefined;
+const isListedWithoutOperation = (s: ClusterState): s is Listed =>
+  isListed(s) && s.quorum.status.operation === undefined;
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
@@ -157,7 +158,7 @@ export const PHASES: readonly Phase[] = [
     clearCorruptAlarm,
     clearSpaceAlarm,
   }),
-  phase('members', isListedAndQuiet, {
+  phase('members', isListedWithoutOperation, {
     // scale needs a slot without leftover Pods and volumes.
     deleteLeftovers,
     // The rules below must not add or replace a member while etcd lists one that has no EtcdMember.
@@ -212,29 +213,29 @@ export const PHASES: readonly Phase[] = [
   }),
 ];
 
-type Answer = { readonly rule: string; readonly about?: Topic; readonly step: Step; readonly canWait?: boolean };
+type RuleResult = { readonly rule: string; readonly about?: Topic; readonly step: Step; readonly canWait?: boolean };
 
-export type Decision = Answer & { readonly sketch: string; readonly clusterState: ClusterState };
+export type Decision = RuleResult & { readonly sketch: string; readonly clusterState: ClusterState };
 
-const SETTLED: Answer = { rule: 'settled', step: { do: 'Settled' } };
+const SETTLED: RuleResult = { rule: 'settled', step: { do: 'Settled' } };
 
 /**
  * Returns the step of the first rule that has one. A rule that recently failed and can wait is deferred until last, so
  * that it blocks nothing but its failure is still reported when there is nothing else to do.
  */
-const firstAnswer = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
-  let waiting: Answer | undefined;
+const evaluateRules = (s: ClusterState, failedRules: readonly string[], heldRule?: string): RuleResult => {
+  let deferred: RuleResult | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
-    for (const [rule, { about, answer, canWait }] of rules) {
-      const step = rule === heldRule ? undefined : answer(s);
+    for (const [rule, { about, evaluate: result, canWait }] of rules) {
+      const step = rule === heldRule ? undefined : result(s);
       if (step === undefined) continue;
       const found = { rule, step, ...present({ about, canWait: canWait?.(s) }) };
       if (found.canWait !== true || !failedRules.includes(rule)) return found;
-      waiting ??= found;
+      deferred ??= found;
     }
   }
-  return waiting ?? SETTLED;
+  return deferred ?? SETTLED;
 };
 
 /**
@@ -242,13 +243,13 @@ const firstAnswer = (s: ClusterState, failedRules: readonly string[], heldRule?:
  * uses up part of the EtcdCluster's budget in Crossplane's circuit breaker. If the PodDisruptionBudget has to change in
  * between, that step is returned instead.
  */
-const withWhatFollows = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
-  const answer = firstAnswer(s, failedRules, heldRule);
-  const { step } = answer;
-  if (step.do !== 'EndOperation') return answer;
-  const following = firstAnswer(classify(afterEnd(s.observed, step)), failedRules);
+const evaluateWithLookahead = (s: ClusterState, failedRules: readonly string[], heldRule?: string): RuleResult => {
+  const result = evaluateRules(s, failedRules, heldRule);
+  const { step } = result;
+  if (step.do !== 'EndOperation') return result;
+  const following = evaluateRules(classify(observedAfterEnd(s.observed, step)), failedRules);
   if (following.step.do === 'SetBudget') return following;
-  return following.step.do === 'BeginOperation' ? { ...answer, step: { ...step, next: following.step } } : answer;
+  return following.step.do === 'BeginOperation' ? { ...result, step: { ...step, next: following.step } } : result;
 };
 
 /**
@@ -257,5 +258,5 @@ const withWhatFollows = (s: ClusterState, failedRules: readonly string[], heldRu
  */
 export const plan = (observed: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
   const clusterState = classify(observed);
-  return { ...withWhatFollows(clusterState, failedRules, heldRule), sketch: sketch(clusterState), clusterState };
+  return { ...evaluateWithLookahead(clusterState, failedRules, heldRule), sketch: sketch(clusterState), clusterState };
 };

@@ -5,11 +5,11 @@
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { wantedSize } from './cluster/old-members.ts';
+import { desiredSize } from './cluster/old-members.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
-import { settledConfig } from './pods/member-config.ts';
-import { memberPod, memberVolume, type VolumeOf } from './pods/member-pod.ts';
+import { restartConfig } from './pods/member-config.ts';
+import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
 import { allPods } from './pods/member-predicates.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
@@ -32,7 +32,7 @@ const FUTURE_TOKEN = '00000';
 
 const names = (objects: readonly { readonly name: string }[]): readonly string[] => objects.map(({ name }) => name);
 
-const incarnation = ({ observed, quorum }: ClusterState, { member }: Slot, token: string): VolumeOf => ({
+const incarnation = ({ observed, quorum }: ClusterState, { member }: Slot, token: string): VolumeInput => ({
   namespace: observed.namespace,
   member: member.name,
   spec: member.spec,
@@ -41,10 +41,10 @@ const incarnation = ({ observed, quorum }: ClusterState, { member }: Slot, token
 });
 
 /** Builds the member's Pod for this token, and its volume if the token is new. */
-const startOf = (s: ClusterState, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
+const buildSuccessors = (s: ClusterState, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
   const of = incarnation(s, slot, token);
   const { templateHash, restartHash } = slot.member;
-  const { text = '', trust } = settledConfig(s, slot, token) ?? {};
+  const { text = '', trust } = restartConfig(s, slot, token) ?? {};
   const volume = token === FUTURE_TOKEN ? memberVolume(of) : undefined;
   return {
     namespace: of.namespace,
@@ -55,25 +55,25 @@ const startOf = (s: ClusterState, slot: Slot, token: string, replaced: Successor
   };
 };
 
-const slotNamed = (s: ClusterState, name: string | undefined): Slot | undefined =>
+const findSlot = (s: ClusterState, name: string | undefined): Slot | undefined =>
   s.slots.find(({ member }) => member.name === name);
 
 /** A restore or recovery starts one member after all others have stopped. Their volumes are kept. */
-const inPlaceOfAll = (
+const successorsOfCluster = (
   s: ClusterState,
   target: string | undefined,
   token: string | undefined,
 ): Successors | undefined => {
-  const slot = slotNamed(s, target);
+  const slot = findSlot(s, target);
   const replaced = { pods: names(allPods(s)), volumes: [] };
-  return slot === undefined || token === undefined ? undefined : startOf(s, slot, token, replaced);
+  return slot === undefined || token === undefined ? undefined : buildSuccessors(s, slot, token, replaced);
 };
 
 /** The Pod is submitted under another name, because its own would be rejected with `AlreadyExists`. */
-const restart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
+const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
   const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
   if (old === undefined || slot?.incarnation === undefined) return undefined;
-  const start = startOf(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
+  const start = buildSuccessors(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
   const name = incarnationName(slot.member.name, FUTURE_TOKEN);
   return { ...start, pods: start.pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, name } })) };
 };
@@ -82,17 +82,20 @@ const restart = (s: ClusterState, old: ObjectName | undefined): Successors | und
  * Repairs are not checked, because removing a broken member from etcd helps the quorum even without a successor.
  * Neither are members of a cluster that is scaling down, which get no successor.
  */
-const replacement = (s: ClusterState, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
-  const slot = slotNamed(s, target);
-  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > wantedSize(s)
+const successorsOfReplacement = (
+  s: ClusterState,
+  { kind, target, cause }: StepOf<'BeginOperation'>,
+): Successors | undefined => {
+  const slot = findSlot(s, target);
+  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > desiredSize(s)
     ? undefined
-    : startOf(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
+    : buildSuccessors(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
 };
 
 /** The survivor has to stop before the Pod that copies its data can be created. */
-const fromSurvivor = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
-  const slot = slotNamed(s, step.target);
-  const start = inPlaceOfAll(s, step.target, FUTURE_TOKEN);
+const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
+  const slot = findSlot(s, step.target);
+  const start = successorsOfCluster(s, step.target, FUTURE_TOKEN);
   if (slot === undefined || start === undefined) return undefined;
   const seed = seedPod({
     ...incarnation(s, slot, FUTURE_TOKEN),
@@ -107,23 +110,23 @@ const fromSurvivor = (s: ClusterState, step: StepOf<'BeginRecovery'>, installati
 };
 
 /** Returns undefined if the step stops no healthy member. */
-export const successorsOf = (s: ClusterState, step: Step, installation: Installation): Successors | undefined => {
+export const listSuccessors = (s: ClusterState, step: Step, installation: Installation): Successors | undefined => {
   const operation = s.quorum?.status.operation;
   switch (step.do) {
     case 'DeletePods':
-      return step.reason === 'RollingOut' ? restart(s, step.pods[0]) : undefined;
+      return step.reason === 'RollingOut' ? successorsOfRestart(s, step.pods[0]) : undefined;
     case 'MoveLeader':
-      return restart(s, step.restarts);
+      return successorsOfRestart(s, step.restarts);
     case 'BeginOperation':
-      return replacement(s, step);
+      return successorsOfReplacement(s, step);
     case 'EndOperation':
-      return step.next === undefined ? undefined : replacement(s, step.next);
+      return step.next === undefined ? undefined : successorsOfReplacement(s, step.next);
     case 'BeginRecovery':
-      return step.stored === undefined ? fromSurvivor(s, step, installation) : undefined;
+      return step.stored === undefined ? successorsOfRecovery(s, step, installation) : undefined;
     case 'AdvanceRecovery':
-      return step.to === 'fencing' ? inPlaceOfAll(s, operation?.target, operation?.incarnation) : undefined;
+      return step.to === 'fencing' ? successorsOfCluster(s, operation?.target, operation?.incarnation) : undefined;
     case 'BeginCutOver':
-      return inPlaceOfAll(s, step.target, step.incarnation);
+      return successorsOfCluster(s, step.target, step.incarnation);
     default:
       return undefined;
   }

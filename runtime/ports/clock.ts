@@ -11,7 +11,7 @@ export type Clock = {
 };
 
 /** Resolves after `ms`, or as soon as `signal` is aborted. It never rejects, so the caller must check the signal afterwards. */
-export const pause = (clock: Clock, ms: number, signal?: AbortSignal): Promise<void> =>
+export const sleep = (clock: Clock, ms: number, signal?: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     if (signal?.aborted || ms <= 0) return resolve();
     const done = (): void => {
@@ -24,7 +24,7 @@ export const pause = (clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 
 /** Runs `work` with a signal that is aborted when `signal` is, or after `ms`. The work must honour that signal. */
-export const withLimit = async <T>(
+export const withTimeout = async <T>(
   clock: Pick<Clock, 'after'>,
   ms: number,
   signal: AbortSignal,

@@ -36,7 +36,7 @@ export type EtcdTls = {
   readonly serverName?: string | undefined;
 };
 
-export type EtcdLoginPlace = { readonly url: string; readonly tls?: EtcdTls | undefined };
+export type EtcdAuthEndpoint = { readonly url: string; readonly tls?: EtcdTls | undefined };
 
 export type EtcdAuth = {
   readonly username: string;
@@ -46,7 +46,7 @@ export type EtcdAuth = {
    * learner accepts auth tokens but does not issue them. It is called on every login, because the voters may have
    * changed since the client was created.
    */
-  readonly loginAt?: (() => readonly EtcdLoginPlace[]) | undefined;
+  readonly loginAt?: (() => readonly EtcdAuthEndpoint[]) | undefined;
 };
 
 export type EtcdEndpoint = {
@@ -283,7 +283,7 @@ export type EtcdHealthProbe = {
 export type EtcdRetry = 'soon' | 'backoff' | 'never';
 
 /** The retry policy for each {@link EtcdError} reason. */
-export const etcdFaultRetry = {
+export const ETCD_RETRY_POLICY = {
   /** The connection could not be established or was lost. */
   Unreachable: 'soon',
   /** No response before the deadline, for example because of a hung process, a failed node or a network partition. */
@@ -346,7 +346,7 @@ export const etcdFaultRetry = {
   Unknown: 'backoff',
 } as const satisfies Record<string, EtcdRetry>;
 
-export type EtcdErrorReason = keyof typeof etcdFaultRetry;
+export type EtcdErrorReason = keyof typeof ETCD_RETRY_POLICY;
 
 const MAX_DETAIL_LENGTH = 1_000;
 
@@ -369,7 +369,7 @@ export class EtcdError extends Error {
    */
   readonly mayHaveHappened: boolean;
 
-  constructor(fault: {
+  constructor(options: {
     readonly reason: EtcdErrorReason;
     readonly operation: string;
     readonly url: string;
@@ -377,15 +377,18 @@ export class EtcdError extends Error {
     readonly mayHaveHappened: boolean;
     readonly cause?: unknown;
   }) {
-    super(`${fault.reason}: ${fault.operation} at ${fault.url}: ${plainText(fault.detail, MAX_DETAIL_LENGTH)}`, {
-      cause: fault.cause,
-    });
-    this.reason = fault.reason;
-    this.retry = etcdFaultRetry[fault.reason];
-    this.operation = fault.operation;
-    this.url = fault.url;
-    this.detail = plainText(fault.detail, MAX_DETAIL_LENGTH);
-    this.mayHaveHappened = fault.mayHaveHappened;
+    super(
+      `${options.reason}: ${options.operation} at ${options.url}: ${plainText(options.detail, MAX_DETAIL_LENGTH)}`,
+      {
+        cause: options.cause,
+      },
+    );
+    this.reason = options.reason;
+    this.retry = ETCD_RETRY_POLICY[options.reason];
+    this.operation = options.operation;
+    this.url = options.url;
+    this.detail = plainText(options.detail, MAX_DETAIL_LENGTH);
+    this.mayHaveHappened = options.mayHaveHappened;
   }
 }
 

@@ -261,7 +261,7 @@ export type Kube = {
 export type KubeRetry = 'soon' | 'backoff' | 'never';
 
 /** The contents of a Kubernetes Event, for users who cannot read the controller's log. */
-export type EventNote = {
+export type EventInput = {
   type: 'Normal' | 'Warning';
   /** An UpperCamelCase word, shared with conditions, logs and metrics. */
   reason: string;
@@ -276,11 +276,11 @@ export type EventNote = {
 
 export type KubeEvents = {
   /** Never throws or blocks, and drops an Event that cannot be written. The object must have a kind, name and UID. */
-  record(about: KubeObject, note: EventNote): void;
+  record(about: KubeObject, event: EventInput): void;
 };
 
 /** The retry policy for each {@link KubeError} reason. */
-export const kubeFaultRetry = {
+export const KUBE_RETRY_POLICY = {
   /** The object or its namespace does not exist. */
   NotFound: 'soon',
   /**
@@ -319,7 +319,7 @@ export const kubeFaultRetry = {
   Unknown: 'backoff',
 } as const satisfies Record<string, KubeRetry>;
 
-export type KubeErrorReason = keyof typeof kubeFaultRetry;
+export type KubeErrorReason = keyof typeof KUBE_RETRY_POLICY;
 
 export type KubeErrorDetail = {
   /** The HTTP status, if there was a response. */
@@ -343,7 +343,7 @@ export class KubeError extends Error {
   constructor(reason: KubeErrorReason, message: string, detail: KubeErrorDetail = {}) {
     super(message, detail.cause === undefined ? undefined : { cause: detail.cause });
     this.reason = reason;
-    this.retry = kubeFaultRetry[reason];
+    this.retry = KUBE_RETRY_POLICY[reason];
     this.status = detail.status;
     this.retryAfterMs = detail.retryAfterMs;
   }
@@ -356,9 +356,9 @@ export class KubeError extends Error {
    * - a `SyntaxError` becomes `Malformed`, without its message
    * - anything else becomes `Unknown`
    */
-  static from(error: unknown, doing = 'Kubernetes call'): KubeError {
+  static from(error: unknown, operation = 'Kubernetes call'): KubeError {
     if (error instanceof KubeError) return error;
-    if (!(error instanceof Error)) return new KubeError('Unknown', `${doing}: ${String(error)}`, { cause: error });
+    if (!(error instanceof Error)) return new KubeError('Unknown', `${operation}: ${String(error)}`, { cause: error });
     const reason: KubeErrorReason =
       error.name === 'AbortError'
         ? 'Cancelled'
@@ -370,9 +370,9 @@ export class KubeError extends Error {
               ? 'Unavailable'
               : 'Unknown';
     // The parser's message quotes its input, which may be a Secret, so drop both the message and the cause.
-    if (reason === 'Malformed') return new KubeError(reason, `${doing}: ${reason}: not JSON`);
-    const words = error.message.replaceAll(/\s+/g, ' ').slice(0, 500);
-    return new KubeError(reason, `${doing}: ${reason}: ${words}`, { cause: error });
+    if (reason === 'Malformed') return new KubeError(reason, `${operation}: ${reason}: not JSON`);
+    const detail = error.message.replaceAll(/\s+/g, ' ').slice(0, 500);
+    return new KubeError(reason, `${operation}: ${reason}: ${detail}`, { cause: error });
   }
 }
 
@@ -380,7 +380,7 @@ export class KubeError extends Error {
 export const isKubeError = (error: unknown, ...reasons: KubeErrorReason[]): error is KubeError =>
   error instanceof KubeError && (reasons.length === 0 || reasons.includes(error.reason));
 
-export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
+export const REJECTION_REASONS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
 
 /**
  * Whether the API server definitely did not store the object and will keep rejecting it until someone intervenes. This
@@ -388,5 +388,5 @@ export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
  * errors.
  */
 export const isRejection = (error: unknown): error is KubeError =>
-  isKubeError(error, ...REFUSALS) ||
+  isKubeError(error, ...REJECTION_REASONS) ||
   (isKubeError(error, 'Unavailable') && error.message.includes('failed calling webhook'));

@@ -39,7 +39,7 @@ export type SnapshotStore = {
 };
 
 /** The reasons for store errors, each with advice for the user. */
-export const storeFaults = {
+export const STORE_ERROR_ADVICE = {
   NotFound: 'The object does not exist. Check the bucket or PersistentVolumeClaim, and the key.',
   BucketMissing: 'The bucket or volume does not exist. Create it, or correct the destination.',
   AccessDenied:
@@ -51,7 +51,7 @@ export const storeFaults = {
   Unavailable: 'The store is failing or throttling requests. Check its logs.',
   Refused: 'The store rejected the request. See its response, quoted before this, for the reason.',
 } as const;
-export type StoreErrorReason = keyof typeof storeFaults;
+export type StoreErrorReason = keyof typeof STORE_ERROR_ADVICE;
 
 /**
  * `message` is one line with the reason, the request, the store's own message and advice. It never contains
@@ -61,9 +61,9 @@ export class StoreError extends Error {
   override readonly name = 'StoreError';
   readonly reason: StoreErrorReason;
 
-  constructor(reason: StoreErrorReason, doing: string, detail: string, cause?: unknown) {
-    const words = detail.replaceAll(/\s+/g, ' ').trim().replace(/\.$/, '').slice(0, 400);
-    super(`${reason}: ${doing}: ${words}. ${storeFaults[reason]}`, { cause });
+  constructor(reason: StoreErrorReason, operation: string, detail: string, cause?: unknown) {
+    const summary = detail.replaceAll(/\s+/g, ' ').trim().replace(/\.$/, '').slice(0, 400);
+    super(`${reason}: ${operation}: ${summary}. ${STORE_ERROR_ADVICE[reason]}`, { cause });
     this.reason = reason;
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { neededBuilds } from '../../test/cluster/lifecycle.ts';
-import { buildFolder, builds, builtName, ensureEtcd, etcdBuild } from './builds.ts';
+import { buildDirectory, builds, builtName, ensureEtcd, etcdBuild } from './builds.ts';
 import { publishedReplacements, stagingModules } from './modules.ts';
 
 test("stagingModules finds each staging module of Kubernetes' go.mod once, in blocks and in single lines", () => {
@@ -50,7 +50,7 @@ test('the binaries of one build have distinct names, so none overwrites another'
 });
 
 test('each etcd version has its own directory, so two versions can be tested at once', () => {
-  assert.notEqual(buildFolder(etcdBuild('3.5.35')), buildFolder(etcdBuild('3.6.16')));
+  assert.notEqual(buildDirectory(etcdBuild('3.5.35')), buildDirectory(etcdBuild('3.6.16')));
 });
 
 test('an invalid etcd version is rejected before a build starts', async () => {

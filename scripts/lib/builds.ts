@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { access, constants, cp, mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { architecture } from '../release/image-archive.ts';
-import { cacheFolder } from './cache.ts';
+import { cacheDirectory } from './cache.ts';
 import { CommandFailed, run } from './command.ts';
 import { compile } from './compiling.ts';
 import { installFromConda } from './conda.ts';
 import { download, type Published } from './downloads.ts';
 import { withLock } from './lock.ts';
-import { digest, ensureModule, graphFolder, type ModuleGraph, minimumGo } from './modules.ts';
+import { digest, ensureModule, graphDirectory, type ModuleGraph, minimumGo } from './modules.ts';
 import { type Progress, secondsSince, toStderr } from './progress.ts';
 import { versions } from './versions.ts';
 
@@ -217,21 +217,21 @@ function crossplaneVersionFlag(version: string): string {
 }
 
 /** Returns the cache directory of a build, which may not exist yet. */
-export function buildFolder(build: GoBuild): string {
-  return join(cacheFolder(), `${build.name}-${build.version}`);
+export function buildDirectory(build: GoBuild): string {
+  return join(cacheDirectory(), `${build.name}-${build.version}`);
 }
 
 /** Returns the path of one binary of a build, which may not exist yet. */
-export function programPath(build: GoBuild, program: string): string {
-  return join(buildFolder(build), program);
+export function binaryPath(build: GoBuild, program: string): string {
+  return join(buildDirectory(build), program);
 }
 
 async function isBuilt(build: GoBuild): Promise<boolean> {
-  const folder = buildFolder(build);
+  const directory = buildDirectory(build);
   const wanted = [...Object.keys(build.programs), ...Object.keys(build.assets ?? {})];
-  if (!wanted.every((name) => existsSync(join(folder, name)))) return false;
+  if (!wanted.every((name) => existsSync(join(directory, name)))) return false;
   try {
-    return (await readFile(join(folder, recipeFile), 'utf8')) === (await recipe(build));
+    return (await readFile(join(directory, recipeFile), 'utf8')) === (await recipe(build));
   } catch {
     return false;
   }
@@ -242,12 +242,12 @@ const recipeFile = 'recipe.json';
 /** Serializes the inputs of a build. The result is stored with the binaries, and a change triggers a rebuild. */
 async function recipe(build: GoBuild): Promise<string> {
   const own = Object.values(build.programs).filter((path) => path.startsWith('./'));
-  const sources = await Promise.all(own.map((path) => readFile(join(sourceFolder, path, 'main.go'), 'utf8')));
+  const sources = await Promise.all(own.map((path) => readFile(join(sourceDir, path, 'main.go'), 'utf8')));
   const { programs, assets, ldflags, graph } = build;
   return JSON.stringify({ graph, programs, assets, ldflags, sources: sources.map(digest) });
 }
 
-const sourceFolder = join(import.meta.dirname, 'go');
+const sourceDir = join(import.meta.dirname, 'go');
 
 /**
  * Builds whichever of `wanted` are missing. The cluster graph starts with many downloads, so the other builds run
@@ -257,8 +257,8 @@ const sourceFolder = join(import.meta.dirname, 'go');
 export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progress = toStderr): Promise<void> {
   const missing = await absent(wanted);
   if (missing.length === 0) return;
-  await mkdir(cacheFolder(), { recursive: true });
-  await withLock(join(cacheFolder(), 'build.lock'), progress, async () => {
+  await mkdir(cacheDirectory(), { recursive: true });
+  await withLock(join(cacheDirectory(), 'build.lock'), progress, async () => {
     const stillMissing = await absent(wanted);
     if (stillMissing.length === 0) return;
     await requireGo();
@@ -283,7 +283,7 @@ export async function ensureEtcd(version: string, progress: Progress = toStderr)
   if (!/^3\.\d+\.\d+$/.test(version)) throw new Error(`"${version}" is not an etcd version; use the form 3.6.16`);
   const build = etcdBuild(version);
   await ensureBuilds([build], progress);
-  return programPath(build, 'etcd');
+  return binaryPath(build, 'etcd');
 }
 
 async function absent(wanted: readonly GoBuild[]): Promise<GoBuild[]> {
@@ -314,9 +314,9 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
   const title = `${build.name} ${build.version}`;
   progress(`building ${title}`);
   const detail: Progress = (line) => progress(`  ${build.name}: ${line}`);
-  const folder = buildFolder(build);
+  const directory = buildDirectory(build);
   // Build in a scratch directory and rename it, so that an interrupted build is never used.
-  const scratch = `${folder}.building`;
+  const scratch = `${directory}.building`;
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true });
   try {
@@ -331,36 +331,36 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
     throw new Error(`${title} could not be built. ${error.message}`, { cause: error });
   }
   await writeFile(join(scratch, recipeFile), await recipe(build));
-  await rm(folder, { recursive: true, force: true });
-  await rename(scratch, folder);
+  await rm(directory, { recursive: true, force: true });
+  await rename(scratch, directory);
   progress(`built ${title} in ${secondsSince(started)}`);
 }
 
-async function compileInto(folder: string, build: GoBuild, progress: Progress): Promise<void> {
+async function compileInto(directory: string, build: GoBuild, progress: Progress): Promise<void> {
   progress('compiling from source');
   const go = await ensureModule(build.graph);
   const ldflags = `-s -w ${build.ldflags ?? ''}`.trim();
   const packages = Object.entries(build.programs);
   for (const [, path] of packages.filter(([, path]) => path.startsWith('./'))) {
-    await cp(join(sourceFolder, path), join(graphFolder(build.graph), path), { recursive: true });
+    await cp(join(sourceDir, path), join(graphDirectory(build.graph), path), { recursive: true });
   }
   // A single command lets Go link one binary while it compiles the next.
-  const output = join(folder, 'programs');
+  const output = join(directory, 'programs');
   await mkdir(output);
   const paths = packages.map(([, path]) => path);
   // The linker drops debug information anyway (-s -w), and not generating it saves an eighth of the time.
   const noDebugData = '-gcflags=all=-dwarf=false';
   const settings = ['-trimpath', noDebugData, '-ldflags', ldflags, '-o', `${output}/`];
   await compile(go, [...settings, ...paths], 3_600_000, progress);
-  for (const [program, path] of packages) await rename(join(output, builtName(path)), join(folder, program));
+  for (const [program, path] of packages) await rename(join(output, builtName(path)), join(directory, program));
   await rmdir(output);
 }
 
-async function copyAssets(folder: string, { assets = {}, graph }: GoBuild): Promise<void> {
+async function copyAssets(directory: string, { assets = {}, graph }: GoBuild): Promise<void> {
   for (const [name, asset] of Object.entries(assets)) {
     const go = await ensureModule(graph);
     const module = (await go(['list', '-m', '-f', '{{.Dir}}', asset.module], 600_000)).trim();
-    const target = join(folder, name);
+    const target = join(directory, name);
     await cp(join(module, asset.folder), target, { recursive: true });
     // Go's module cache is read-only, and only root could delete copies with those permissions.
     await run(['chmod', '-R', 'u+w', target]);
@@ -376,9 +376,9 @@ export function builtName(path: string): string {
 }
 
 /** Returns the binary from the `PATH`, and builds it only if it is not there. */
-export async function ownOrBuilt(program: string, build: GoBuild, progress: Progress = toStderr): Promise<string> {
-  for (const folder of (process.env.PATH ?? '').split(delimiter)) {
-    const path = join(folder, program);
+export async function findOrBuild(program: string, build: GoBuild, progress: Progress = toStderr): Promise<string> {
+  for (const directory of (process.env.PATH ?? '').split(delimiter)) {
+    const path = join(directory, program);
     try {
       await access(path, constants.X_OK);
       return path;
@@ -387,5 +387,5 @@ export async function ownOrBuilt(program: string, build: GoBuild, progress: Prog
     }
   }
   await ensureBuilds([build], progress);
-  return programPath(build, program);
+  return binaryPath(build, program);
 }

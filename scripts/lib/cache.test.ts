@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { cacheFolder } from './cache.ts';
+import { cacheDirectory } from './cache.ts';
 
 test('ETCD_OPERATOR_CACHE takes precedence', () => {
-  assert.equal(cacheFolder({ ETCD_OPERATOR_CACHE: '/keep', XDG_CACHE_HOME: '/xdg' }), '/keep/etcd-operator');
+  assert.equal(cacheDirectory({ ETCD_OPERATOR_CACHE: '/keep', XDG_CACHE_HOME: '/xdg' }), '/keep/etcd-operator');
 });
 
 test('XDG_CACHE_HOME is the fallback, unless it is relative', () => {
-  assert.equal(cacheFolder({ XDG_CACHE_HOME: '/xdg' }), '/xdg/etcd-operator');
-  assert.equal(cacheFolder({ XDG_CACHE_HOME: 'xdg' }), join(homedir(), '.cache/etcd-operator'));
+  assert.equal(cacheDirectory({ XDG_CACHE_HOME: '/xdg' }), '/xdg/etcd-operator');
+  assert.equal(cacheDirectory({ XDG_CACHE_HOME: 'xdg' }), join(homedir(), '.cache/etcd-operator'));
 });
 
 test('an empty variable is ignored, because scripts often pass empty variables', () => {
-  assert.equal(cacheFolder({ ETCD_OPERATOR_CACHE: '' }), join(homedir(), '.cache/etcd-operator'));
+  assert.equal(cacheDirectory({ ETCD_OPERATOR_CACHE: '' }), join(homedir(), '.cache/etcd-operator'));
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compile, howFar } from './compiling.ts';
+import { compile, formatProgress } from './compiling.ts';
 
 test('the remaining time is estimated once a tenth of the packages is compiled', () => {
-  assert.equal(howFar(12, 1_771, 20_000), '12 of 1771 packages compiled');
-  assert.equal(howFar(500, 2_000, 120_000), '500 of 2000 packages compiled, about 6 min left');
-  assert.equal(howFar(1_900, 2_000, 600_000), '1900 of 2000 packages compiled, less than a minute left');
-  assert.equal(howFar(2_000, 2_000, 600_000), 'all packages compiled, linking');
+  assert.equal(formatProgress(12, 1_771, 20_000), '12 of 1771 packages compiled');
+  assert.equal(formatProgress(500, 2_000, 120_000), '500 of 2000 packages compiled, about 6 min left');
+  assert.equal(formatProgress(1_900, 2_000, 600_000), '1900 of 2000 packages compiled, less than a minute left');
+  assert.equal(formatProgress(2_000, 2_000, 600_000), 'all packages compiled, linking');
 });
 
 test('compile counts the packages to compile and reports progress', async (t) => {

@@ -16,7 +16,7 @@ export async function compile(go: Go, args: readonly string[], timeoutMs: number
   const started = performance.now();
   let compiled = 0;
   const timer = setInterval(() => {
-    progress(howFar(compiled, wanted, performance.now() - started));
+    progress(formatProgress(compiled, wanted, performance.now() - started));
   }, EVERY_MS);
   try {
     // With -v, Go prints the name of each package that it compiles.
@@ -39,7 +39,7 @@ async function packagesToCompile(go: Go, args: readonly string[], timeoutMs: num
 }
 
 /** One line such as `512 of 1771 packages compiled, about 6 min left`. */
-export function howFar(compiled: number, wanted: number, passedMs: number): string {
+export function formatProgress(compiled: number, wanted: number, passedMs: number): string {
   if (compiled >= wanted) return 'all packages compiled, linking';
   const line = `${compiled} of ${wanted} packages compiled`;
   // The first packages are small, so an early estimate would be too optimistic.

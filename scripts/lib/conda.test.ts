@@ -17,13 +17,13 @@ echo program | tee "$2/bin/tool" > "$2/bin/other"
 async function install(spec: string, env: NodeJS.ProcessEnv = {}) {
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'conda-'));
   await writeFile(join(scratch.path, 'micromamba'), MICROMAMBA, { mode: 0o755 });
-  const folder = join(scratch.path, 'programs');
-  await mkdir(folder);
+  const directory = join(scratch.path, 'programs');
+  await mkdir(directory);
   const log: string[] = [];
   const progress = (line: string): void => void log.push(line);
-  const installed = await installFromConda([spec], ['tool'], folder, progress, { PATH: scratch.path, ...env });
+  const installed = await installFromConda([spec], ['tool'], directory, progress, { PATH: scratch.path, ...env });
   const files: Record<string, string> = {};
-  for (const name of await readdir(folder)) files[name] = await readFile(join(folder, name), 'utf8');
+  for (const name of await readdir(directory)) files[name] = await readFile(join(directory, name), 'utf8');
   return { installed, files, log };
 }
 

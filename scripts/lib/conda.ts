@@ -12,17 +12,17 @@ import type { Progress } from './progress.ts';
 export async function installFromConda(
   packages: readonly string[],
   programs: readonly string[],
-  folder: string,
+  directory: string,
   progress: Progress,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<boolean> {
   if (packages.length === 0 || env.ETCD_OPERATOR_DOWNLOADS === 'off') return false;
-  const prefix = join(folder, 'conda');
+  const prefix = join(directory, 'conda');
   // Go binaries need only the system's libc, so dependencies are skipped.
   const options = ['--yes', '--quiet', '--no-deps', '--override-channels', '--channel', 'conda-forge'];
   try {
     await run(['micromamba', 'create', ...options, '--prefix', prefix, ...packages], { env, timeoutMs: 1_200_000 });
-    for (const program of programs) await copyFile(join(prefix, 'bin', program), join(folder, program));
+    for (const program of programs) await copyFile(join(prefix, 'bin', program), join(directory, program));
     progress(`installed ${packages.join(', ')} from conda-forge`);
     return true;
   } catch (error) {

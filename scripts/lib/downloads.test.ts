@@ -28,8 +28,8 @@ describe('download', async () => {
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const mirror = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const folder = await mkdtemp(join(tmpdir(), 'downloads-'));
-  const into = join(folder, 'programs');
+  const directory = await mkdtemp(join(tmpdir(), 'downloads-'));
+  const into = join(directory, 'programs');
   const log: string[] = [];
   const fetched = (published: Published): Promise<boolean> =>
     download([published], into, (line) => log.push(line), mirror);
@@ -47,7 +47,7 @@ describe('download', async () => {
   });
   after(async () => {
     server.close();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
   test('stores a binary whose checksum matches', async () => {
@@ -58,11 +58,11 @@ describe('download', async () => {
   });
 
   test('extracts the named binaries from an archive', async () => {
-    await mkdir(join(folder, 'pack'));
-    await writeFile(join(folder, 'pack/tool'), 'packed');
-    await writeFile(join(folder, 'pack/README'), 'words');
-    await run(['tar', '-czf', join(folder, 'a.tgz'), '-C', folder, 'pack']);
-    const archive = await readFile(join(folder, 'a.tgz'));
+    await mkdir(join(directory, 'pack'));
+    await writeFile(join(directory, 'pack/tool'), 'packed');
+    await writeFile(join(directory, 'pack/README'), 'words');
+    await run(['tar', '-czf', join(directory, 'a.tgz'), '-C', directory, 'pack']);
+    const archive = await readFile(join(directory, 'a.tgz'));
     files.set('/example.org/a.tgz', archive).set('/example.org/SUMS', `${digestOf(archive)}  a.tgz\n`);
     const published = { url: 'https://example.org/a.tgz', sha256: 'https://example.org/SUMS' };
     assert.equal(await fetched({ ...published, holds: { 'our-tool': 'pack/tool' } }), true);

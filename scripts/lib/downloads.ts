@@ -37,13 +37,13 @@ let isOffline = false;
  */
 export async function download(
   files: readonly Published[],
-  folder: string,
+  directory: string,
   progress: Progress,
   setting: string | undefined = process.env[SETTING],
 ): Promise<boolean> {
   if (files.length === 0 || setting === 'off' || isOffline) return false;
   try {
-    for (const file of files) await fetchOne(file, folder, setting, progress);
+    for (const file of files) await fetchOne(file, directory, setting, progress);
     return true;
   } catch (error) {
     if (!(error instanceof Unavailable)) throw error;
@@ -64,7 +64,7 @@ class Unavailable extends Error {
 
 async function fetchOne(
   { url, sha256, holds }: Published,
-  folder: string,
+  directory: string,
   mirror: string | undefined,
   progress: Progress,
 ): Promise<void> {
@@ -72,16 +72,16 @@ async function fetchOne(
   const wanted = digestFor(name, await (await get(sha256, mirror, FIRST_ANSWER_MS)).text());
   if (wanted === undefined) throw new Unavailable(`${sha256} has no SHA-256 of ${name}`);
   progress(`downloading ${url}`);
-  const path = join(folder, `${name}.download`);
+  const path = join(directory, `${name}.download`);
   const found = await save(await get(url, mirror, WHOLE_FILE_MS), path, url);
   if (found !== wanted) {
     await rm(path);
     throw new Unavailable(`${url} has the SHA-256 ${found} instead of the published ${wanted}`);
   }
-  if (typeof holds === 'string') await rename(path, join(folder, holds));
-  else await unpack(path, folder, holds);
+  if (typeof holds === 'string') await rename(path, join(directory, holds));
+  else await unpack(path, directory, holds);
   for (const program of typeof holds === 'string' ? [holds] : Object.keys(holds)) {
-    await chmod(join(folder, program), 0o755);
+    await chmod(join(directory, program), 0o755);
   }
 }
 
@@ -117,11 +117,11 @@ async function save(response: Response, path: string, url: string): Promise<stri
   return hash.digest('hex');
 }
 
-async function unpack(archive: string, folder: string, holds: Readonly<Record<string, string>>): Promise<void> {
+async function unpack(archive: string, directory: string, holds: Readonly<Record<string, string>>): Promise<void> {
   const scratch = `${archive}.unpacked`;
   await mkdir(scratch);
   await run(['tar', '-xzf', archive, '-C', scratch, ...Object.values(holds)]);
-  for (const [program, path] of Object.entries(holds)) await rename(join(scratch, path), join(folder, program));
+  for (const [program, path] of Object.entries(holds)) await rename(join(scratch, path), join(directory, program));
   await Promise.all([rm(scratch, { recursive: true }), rm(archive)]);
 }
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { present } from '../../api/present.ts';
-import { cacheFolder } from './cache.ts';
+import { cacheDirectory } from './cache.ts';
 import { run } from './command.ts';
 
 /**
@@ -30,35 +30,35 @@ export function digest(text: string): string {
 }
 
 /** Returns the directory of a graph's Go module, which is cached because resolving the dependencies is slow. */
-export function graphFolder(graph: ModuleGraph): string {
-  return join(cacheFolder(), 'modules', `${graph.name}-${digest(JSON.stringify(graph))}`);
+export function graphDirectory(graph: ModuleGraph): string {
+  return join(cacheDirectory(), 'modules', `${graph.name}-${digest(JSON.stringify(graph))}`);
 }
 
 /** Runs Go with these arguments and returns its output. `onErrorLine` is called with each line of stderr. */
 export type Go = (args: readonly string[], timeoutMs: number, onErrorLine?: (line: string) => void) => Promise<string>;
 
-function goIn(folder: string, { toolchain }: ModuleGraph): Go {
+function goIn(directory: string, { toolchain }: ModuleGraph): Go {
   const goflags = `${process.env.GOFLAGS ?? ''} -mod=mod`.trim();
   const chosen = present({ GOTOOLCHAIN: toolchain });
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off', ...chosen };
   return (args, timeoutMs, onErrorLine) =>
-    run(['go', ...args], { cwd: folder, timeoutMs, env, ...present({ onErrorLine }) });
+    run(['go', ...args], { cwd: directory, timeoutMs, env, ...present({ onErrorLine }) });
 }
 
 /** Returns a function that runs Go in a graph's module, resolving the dependencies on first use. */
 export async function ensureModule(graph: ModuleGraph): Promise<Go> {
-  const folder = graphFolder(graph);
-  if (!existsSync(join(folder, 'go.mod'))) {
-    const scratch = `${folder}.resolving`;
+  const directory = graphDirectory(graph);
+  if (!existsSync(join(directory, 'go.mod'))) {
+    const scratch = `${directory}.resolving`;
     await rm(scratch, { recursive: true, force: true });
     await mkdir(scratch, { recursive: true });
     const go = goIn(scratch, graph);
     await writeFile(join(scratch, 'go.mod'), await moduleFile(graph, go));
     if (graph.modules.length > 0) await go(['get', ...graph.modules], 1_200_000);
-    await rm(folder, { recursive: true, force: true });
-    await rename(scratch, folder);
+    await rm(directory, { recursive: true, force: true });
+    await rename(scratch, directory);
   }
-  return goIn(folder, graph);
+  return goIn(directory, graph);
 }
 
 async function moduleFile({ name, kubernetes, replacedAsIn }: ModuleGraph, go: Go): Promise<string> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { minorOf, NEEDED } from '../../kubectl/commands/version/model.ts';
+import { MIN_VERSIONS, minorOf } from '../../kubectl/commands/version/model.ts';
 import { kubernetesVersions, oldestKubernetes, requestedKubernetes, resolveKubernetes } from './versions.ts';
 
 test('a minor version of Kubernetes resolves to the tested patch release, and a full version to itself', () => {
@@ -23,7 +23,7 @@ test('an unset or empty ETCD_OPERATOR_KUBERNETES requests no version', () => {
 
 test('tests run every minor version of Kubernetes from the oldest supported one on', () => {
   const minors = kubernetesVersions.map((version) => Number(version.split('.')[1]));
-  assert.equal(minorOf(oldestKubernetes), NEEDED.kubernetes);
+  assert.equal(minorOf(oldestKubernetes), MIN_VERSIONS.kubernetes);
   assert.deepEqual(
     minors,
     minors.map((_, index) => Number(minors[0]) + index),

@@ -28,12 +28,12 @@ export const checksumLine = (name: string, content: Buffer): string =>
  * Returns the files below a directory by sorted relative path. Symlinks are followed, because some installers reject
  * them.
  */
-export async function filesBelow(folder: string): Promise<Map<string, Buffer>> {
+export async function filesBelow(directory: string): Promise<Map<string, Buffer>> {
   const files = new Map<string, Buffer>();
   const visit = async (path: string): Promise<void> => {
-    for (const name of (await readdir(join(folder, path))).sort()) {
+    for (const name of (await readdir(join(directory, path))).sort()) {
       const below = join(path, name);
-      const content = await readFile(join(folder, below)).catch((error: NodeJS.ErrnoException) => {
+      const content = await readFile(join(directory, below)).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'EISDIR') return undefined;
         throw error;
       });

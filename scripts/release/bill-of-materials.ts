@@ -14,8 +14,8 @@ type Component = {
   readonly licenses?: readonly { readonly expression: string }[];
 };
 
-async function npmComponent(folder: string): Promise<Component> {
-  const about = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')) as Record<string, unknown>;
+async function npmComponent(directory: string): Promise<Component> {
+  const about = JSON.parse(await readFile(join(directory, 'package.json'), 'utf8')) as Record<string, unknown>;
   const { name, version, license } = about as { name: string; version: string; license?: unknown };
   return {
     type: 'library',
@@ -28,8 +28,8 @@ async function npmComponent(folder: string): Promise<Component> {
 
 /** Omits the timestamp and serial number, so that the output is reproducible. */
 export async function billOfMaterials(): Promise<string> {
-  const folders = new Set((await Promise.all(Object.values(programs).map(bundledPackages))).flat());
-  const ofNpm = new Map((await Promise.all([...folders].map(npmComponent))).map((found) => [found.purl, found]));
+  const directories = new Set((await Promise.all(Object.values(programs).map(bundledPackages))).flat());
+  const ofNpm = new Map((await Promise.all([...directories].map(npmComponent))).map((found) => [found.purl, found]));
   const { version } = nodePackages['linux/amd64'];
   const ofSystem: Component[] = [
     { type: 'platform', name: 'node', version, purl: `pkg:generic/node@${version}` },

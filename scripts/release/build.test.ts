@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { bundle, bundleEntry, folderDigest, programs } from './bundle.ts';
+import { bundle, bundleEntry, directoryDigest, programs } from './bundle.ts';
 
 describe('a bundle', async () => {
   // Outside the repository, so that node_modules cannot supply a module that the bundle lacks.
@@ -28,12 +28,12 @@ describe('a bundle', async () => {
 
   test('is reproducible, since image tags are derived from its content', async () => {
     const again = await bundle(programs.function, join(out, 'again'));
-    assert.equal(await folderDigest(again), await folderDigest(join(out, programs.function.name)));
+    assert.equal(await directoryDigest(again), await directoryDigest(join(out, programs.function.name)));
   });
 
   test('of the controller loads the tracing SDK lazily, to save memory and startup time', async () => {
-    const folder = join(out, programs.runtime.name, bundleEntry, '..');
-    const read = (file: string): Promise<string> => readFile(join(folder, file), 'utf8');
+    const directory = join(out, programs.runtime.name, bundleEntry, '..');
+    const read = (file: string): Promise<string> => readFile(join(directory, file), 'utf8');
     const loaded = new Set(['main.mjs']);
     // This loop also visits the files that it adds to the set.
     for (const file of loaded) {
@@ -42,7 +42,8 @@ describe('a bundle', async () => {
       for (const [, name = ''] of (await read(file)).matchAll(/^import "\.\/([^"]+)"/gm)) loaded.add(name);
     }
     const holders = [];
-    for (const file of await readdir(folder)) if ((await read(file)).includes('BatchSpanProcessor')) holders.push(file);
+    for (const file of await readdir(directory))
+      if ((await read(file)).includes('BatchSpanProcessor')) holders.push(file);
     assert.ok(holders.length > 0, 'the bundle contains the tracing SDK');
     assert.deepEqual(
       holders.filter((file) => loaded.has(file)),

@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bundle, bundleEntry, folderDigest, type Program, programs, root } from './bundle.ts';
+import { bundle, bundleEntry, directoryDigest, type Program, programs, root } from './bundle.ts';
 import {
   architecture,
-  folderContent,
+  directoryContent,
   type ImageContent,
   type ImageFile,
   nodeRuntimeFiles,
@@ -48,11 +48,11 @@ const buildFunctionImage = (options: BuildOptions = {}): Promise<BuiltImage> =>
 
 async function buildImage(program: Program, imageName: string, options: BuildOptions): Promise<BuiltImage> {
   const out = options.out ?? join(root, 'build');
-  const folder = await bundle(program, out);
+  const directory = await bundle(program, out);
   const system = options.system ?? { architecture, files: await nodeRuntimeFiles(process.execPath) };
   const content = {
     below: [{ files: system.files }],
-    ...(await folderContent(folderInImage, folder)),
+    ...(await directoryContent(folderInImage, directory)),
     entrypoint: ['/usr/local/bin/node', ...program.flags, `${folderInImage}/${bundleEntry}`],
     user,
     workdir: folderInImage,
@@ -61,7 +61,7 @@ async function buildImage(program: Program, imageName: string, options: BuildOpt
   } satisfies Omit<ImageContent, 'names'>;
   const { entrypoint, env } = content;
   const parts = [
-    await folderDigest(folder),
+    await directoryDigest(directory),
     await systemDigest(system.files),
     system.architecture,
     entrypoint,
@@ -88,7 +88,7 @@ async function buildImage(program: Program, imageName: string, options: BuildOpt
 export async function buildFunctionPackage(crossplane: RunCrossplane, options: BuildOptions = {}): Promise<BuiltImage> {
   const image = await buildFunctionImage(options);
   const metadata = join(root, 'functions/package');
-  const digest = digestOf([image.tag, image.archive, await folderDigest(metadata)]);
+  const digest = digestOf([image.tag, image.archive, await directoryDigest(metadata)]);
   const tag = options.tag ?? `${release}-${digest}`;
   const archive = join(options.out ?? join(root, 'build'), 'packages', `${functionName}-${digest}.xpkg`);
   if (!existsSync(archive)) {
@@ -113,9 +113,9 @@ export async function buildFunctionPackage(crossplane: RunCrossplane, options: B
 
 /** Keeps only the newest image, since each takes about 100 MB. */
 async function removeOthers(path: string, prefix: string, suffix: string): Promise<void> {
-  const folder = join(path, '..');
-  for (const name of await readdir(folder)) {
-    const other = join(folder, name);
+  const directory = join(path, '..');
+  for (const name of await readdir(directory)) {
+    const other = join(directory, name);
     if (other !== path && name.startsWith(prefix) && name.endsWith(suffix)) await rm(other, { force: true });
   }
 }

@@ -26,7 +26,7 @@ export type Program = {
  */
 const heapByLimit = '--max-old-space-size-percentage=65';
 
-const packageFolder = (name: string): string =>
+const packageDir = (name: string): string =>
   dirname(createRequire(import.meta.url).resolve(`${name}/package.json`, { paths: [root] }));
 
 export const programs = {
@@ -36,7 +36,7 @@ export const programs = {
     // runtime/core/restore/seeding.ts refers to this path in the image.
     others: { agent: 'runtime/agent/main.ts' },
     // etcd3 loads its .proto files from "../proto" relative to its code, which is why the bundle is in lib/.
-    data: [{ from: join(packageFolder('etcd3'), 'proto'), to: 'proto' }],
+    data: [{ from: join(packageDir('etcd3'), 'proto'), to: 'proto' }],
     flags: [heapByLimit],
   },
   function: { name: 'function', entry: 'functions/server/main.ts', data: [], flags: [heapByLimit] },
@@ -76,8 +76,8 @@ export async function bundledPackages(program: Program): Promise<string[]> {
   const used = Object.values(metafile.outputs).flatMap(({ inputs }) =>
     Object.entries(inputs).flatMap(([path, { bytesInOutput }]) => (bytesInOutput > 0 ? [path] : [])),
   );
-  const folders = used.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
-  return [...new Set(folders)].map((folder) => join(root, folder));
+  const directories = used.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
+  return [...new Set(directories)].map((directory) => join(root, directory));
 }
 
 /**
@@ -90,28 +90,28 @@ export async function bundledPackages(program: Program): Promise<string[]> {
  * @throws when the sources do not bundle
  */
 export async function bundle(program: Program, out = join(root, 'build')): Promise<string> {
-  const folder = join(out, program.name);
-  const scratch = `${folder}.${process.pid}.part`;
+  const directory = join(out, program.name);
+  const scratch = `${directory}.${process.pid}.part`;
   await mkdir(join(scratch, 'lib'), { recursive: true });
   try {
     await build(optionsFor(program, join(scratch, 'lib')));
     for (const { from, to } of program.data) await cp(from, join(scratch, to), { recursive: true });
-    await rm(folder, { recursive: true, force: true });
-    await rename(scratch, folder);
+    await rm(directory, { recursive: true, force: true });
+    await rename(scratch, directory);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-  return folder;
+  return directory;
 }
 
 /** Returns a hex digest of the names and contents of all files below a directory. */
-export async function folderDigest(folder: string): Promise<string> {
+export async function directoryDigest(directory: string): Promise<string> {
   const hash = createHash('sha256');
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   for (const file of files.sort()) {
     const content = await readFile(file);
-    hash.update(`${relative(folder, file)}\n${content.length}\n`).update(content);
+    hash.update(`${relative(directory, file)}\n${content.length}\n`).update(content);
   }
   return hash.digest('hex');
 }

@@ -65,14 +65,17 @@ export async function buildConfiguration(
   const dependsOn = [
     { apiVersion: PACKAGES, kind: 'Function', package: `${prefix}/${functionName}`, version: functionDigest },
   ];
-  const folder = join(out, configurationName);
-  await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, 'crossplane.yaml'), stringify({ ...metadata, spec: { ...metadata.spec, dependsOn } }));
-  await writeFile(join(folder, 'objects.yaml'), divided(manifests, prefix).inside.join(SEPARATOR));
-  const archive = `${folder}.xpkg`;
+  const directory = join(out, configurationName);
+  await mkdir(directory, { recursive: true });
+  await writeFile(
+    join(directory, 'crossplane.yaml'),
+    stringify({ ...metadata, spec: { ...metadata.spec, dependsOn } }),
+  );
+  await writeFile(join(directory, 'objects.yaml'), divided(manifests, prefix).inside.join(SEPARATOR));
+  const archive = `${directory}.xpkg`;
   await crossplane([
-    ...['xpkg', 'build', '--package-root', folder],
-    ...['--examples-root', join(folder, 'examples'), '--package-file', archive],
+    ...['xpkg', 'build', '--package-root', directory],
+    ...['--examples-root', join(directory, 'examples'), '--package-file', archive],
   ]);
   return archive;
 }

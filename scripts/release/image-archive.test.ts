@@ -15,18 +15,18 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { folderContent, type ImageContent, sharedLibraries, writeImageArchive } from './image-archive.ts';
+import { directoryContent, type ImageContent, sharedLibraries, writeImageArchive } from './image-archive.ts';
 
-const scratchFolders: string[] = [];
+const scratchDirs: string[] = [];
 
 after(() => {
-  for (const folder of scratchFolders) rmSync(folder, { recursive: true, force: true });
+  for (const directory of scratchDirs) rmSync(directory, { recursive: true, force: true });
 });
 
 function scratch(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'image-archive-'));
-  scratchFolders.push(folder);
-  return folder;
+  const directory = mkdtempSync(join(tmpdir(), 'image-archive-'));
+  scratchDirs.push(directory);
+  return directory;
 }
 
 const small: ImageContent = {
@@ -51,15 +51,15 @@ function unpack(archive: string): {
   layers: string[];
   folder: string;
 } {
-  const folder = scratch();
-  execFileSync('tar', ['-xf', archive, '-C', folder]);
-  const manifest = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8')) as [
+  const directory = scratch();
+  execFileSync('tar', ['-xf', archive, '-C', directory]);
+  const manifest = JSON.parse(readFileSync(join(directory, 'manifest.json'), 'utf8')) as [
     { Config: string; RepoTags: string[]; Layers: string[] },
   ];
   return {
-    folder,
+    folder: directory,
     manifest,
-    config: JSON.parse(readFileSync(join(folder, manifest[0].Config), 'utf8')) as Record<string, unknown>,
+    config: JSON.parse(readFileSync(join(directory, manifest[0].Config), 'utf8')) as Record<string, unknown>,
     layers: manifest[0].Layers,
   };
 }
@@ -67,12 +67,12 @@ function unpack(archive: string): {
 test('an archive contains the given files, links, directories and settings', async () => {
   const out = join(scratch(), 'image.tar');
   await writeImageArchive(out, small);
-  const { manifest, config, layers, folder } = unpack(out);
+  const { manifest, config, layers, folder: directory } = unpack(out);
   const [only] = manifest as [{ RepoTags: string[] }];
   assert.deepEqual(only.RepoTags, small.names);
   const [layer] = layers;
   assert.ok(layer);
-  const listing = execFileSync('tar', ['-tvf', join(folder, layer), '--numeric-owner'], { encoding: 'utf8' });
+  const listing = execFileSync('tar', ['-tvf', join(directory, layer), '--numeric-owner'], { encoding: 'utf8' });
   const shown = listing
     .trim()
     .split('\n')
@@ -100,11 +100,11 @@ test('an archive contains the given files, links, directories and settings', asy
 test('the layer digest in the configuration is the SHA-256 of the layer, because image stores verify it', async () => {
   const out = join(scratch(), 'image.tar');
   await writeImageArchive(out, { ...small, below: [{ files: [{ path: '/lib/base', content: 'base' }] }] });
-  const { config, layers, folder } = unpack(out);
+  const { config, layers, folder: directory } = unpack(out);
   const digests = layers.map(
     (layer) =>
       `sha256:${createHash('sha256')
-        .update(readFileSync(join(folder, layer)))
+        .update(readFileSync(join(directory, layer)))
         .digest('hex')}`,
   );
   assert.equal(digests.length, 2);
@@ -112,11 +112,11 @@ test('the layer digest in the configuration is the SHA-256 of the layer, because
 });
 
 test('an archive does not depend on the order, timestamps or permissions of its sources', async () => {
-  const folder = scratch();
-  const source = join(folder, 'source');
+  const directory = scratch();
+  const source = join(directory, 'source');
   writeFileSync(source, 'same');
-  const first = join(folder, 'first.tar');
-  const second = join(folder, 'second.tar');
+  const first = join(directory, 'first.tar');
+  const second = join(directory, 'second.tar');
   const files = [
     { path: '/b', from: source },
     { path: '/a', content: 'a' },
@@ -129,8 +129,8 @@ test('an archive does not depend on the order, timestamps or permissions of its 
 });
 
 test('changing one byte changes the archive', async () => {
-  const folder = scratch();
-  const [first, second] = [join(folder, 'first.tar'), join(folder, 'second.tar')] as const;
+  const directory = scratch();
+  const [first, second] = [join(directory, 'first.tar'), join(directory, 'second.tar')] as const;
   await writeImageArchive(first, { names: ['x:1'], files: [{ path: '/a', content: 'a' }] });
   await writeImageArchive(second, { names: ['x:1'], files: [{ path: '/a', content: 'b' }] });
   assert.notDeepEqual(readFileSync(second), readFileSync(first));
@@ -149,8 +149,8 @@ test('names and link targets longer than a tar header are preserved', async () =
     ],
     links: [{ path: '/link', target }],
   });
-  const { layers, folder } = unpack(out);
-  const listing = execFileSync('tar', ['-tvf', join(folder, layers[0] ?? '')], { encoding: 'utf8' });
+  const { layers, folder: directory } = unpack(out);
+  const listing = execFileSync('tar', ['-tvf', join(directory, layers[0] ?? '')], { encoding: 'utf8' });
   assert.match(listing, new RegExp(` ${split.slice(1)}\n`));
   assert.match(listing, new RegExp(` ${long.slice(1)}\n`));
   assert.match(listing, new RegExp(` link -> ${target}\n`));
@@ -176,15 +176,15 @@ test('two entries with the same path are rejected', async () => {
 });
 
 test('a failed write leaves no file, so an incomplete image is never loaded', async () => {
-  const folder = scratch();
+  const directory = scratch();
   await assert.rejects(
-    writeImageArchive(join(folder, 'image.tar'), {
+    writeImageArchive(join(directory, 'image.tar'), {
       names: ['x:1'],
-      files: [{ path: '/a', from: join(folder, 'absent') }],
+      files: [{ path: '/a', from: join(directory, 'absent') }],
     }),
     /ENOENT/,
   );
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test('a file that changes while it is read is rejected by name', async () => {
@@ -197,12 +197,12 @@ test('a file that changes while it is read is rejected by name', async () => {
 });
 
 test('folderContent maps a directory to files and links below a path in the image', async () => {
-  const folder = scratch();
-  mkdirSync(join(folder, 'sub'));
-  writeFileSync(join(folder, 'sub', 'file'), 'x');
-  symlinkSync('file', join(folder, 'sub', 'link'));
-  assert.deepEqual(await folderContent('/crds', folder), {
-    files: [{ path: '/crds/sub/file', from: join(folder, 'sub', 'file') }],
+  const directory = scratch();
+  mkdirSync(join(directory, 'sub'));
+  writeFileSync(join(directory, 'sub', 'file'), 'x');
+  symlinkSync('file', join(directory, 'sub', 'link'));
+  assert.deepEqual(await directoryContent('/crds', directory), {
+    files: [{ path: '/crds/sub/file', from: join(directory, 'sub', 'file') }],
     links: [{ path: '/crds/sub/link', target: 'file' }],
   });
 });

@@ -21,12 +21,12 @@ export type ImageFile = FileSource & { readonly path: string };
 export type ImageLink = { readonly path: string; readonly target: string };
 
 /** An empty directory in an image. Parent directories of files are created automatically, with mode 0o755. */
-export type ImageFolder = { readonly path: string; readonly mode?: number };
+export type ImageDirectory = { readonly path: string; readonly mode?: number };
 
 export type ImageLayer = {
   readonly files?: readonly ImageFile[];
   readonly links?: readonly ImageLink[];
-  readonly folders?: readonly ImageFolder[];
+  readonly folders?: readonly ImageDirectory[];
 };
 
 export type ImageContent = ImageLayer & {
@@ -117,30 +117,31 @@ function imageConfig(image: ImageContent, layers: readonly { readonly digest: st
 export const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
 
 type Entry =
-  | { readonly kind: 'folder'; readonly mode: number }
+  | { readonly kind: 'directory'; readonly mode: number }
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'file'; readonly file: ImageFile };
 
 /** Returns the entries of a layer, including parent directories, by path without the leading slash. */
 function layerEntries(layer: ImageLayer): Map<string, Entry> {
   // /tmp must be world-writable.
-  const entries = new Map<string, Entry>([['tmp', { kind: 'folder', mode: 0o1777 }]]);
+  const entries = new Map<string, Entry>([['tmp', { kind: 'directory', mode: 0o1777 }]]);
   const add = (path: string, entry: Entry): void => {
     const name = archiveName(path);
     const before = entries.get(name);
-    if (before !== undefined && !(before.kind === 'folder' && entry.kind === 'folder')) {
+    if (before !== undefined && !(before.kind === 'directory' && entry.kind === 'directory')) {
       throw new Error(`two entries of the image have the path ${path}`);
     }
     entries.set(name, entry);
   };
-  for (const folder of layer.folders ?? []) add(folder.path, { kind: 'folder', mode: folder.mode ?? 0o755 });
+  for (const directory of layer.folders ?? [])
+    add(directory.path, { kind: 'directory', mode: directory.mode ?? 0o755 });
   for (const link of layer.links ?? []) add(link.path, { kind: 'link', target: link.target });
   for (const file of layer.files ?? []) add(file.path, { kind: 'file', file });
   for (const name of [...entries.keys()]) {
     for (let above = posix.dirname(name); above !== '.'; above = posix.dirname(above)) {
       const there = entries.get(above);
-      if (there === undefined) entries.set(above, { kind: 'folder', mode: 0o755 });
-      else if (there.kind !== 'folder') throw new Error(`/${name} is below /${above}, which is not a directory`);
+      if (there === undefined) entries.set(above, { kind: 'directory', mode: 0o755 });
+      else if (there.kind !== 'directory') throw new Error(`/${name} is below /${above}, which is not a directory`);
     }
   }
   return entries;
@@ -158,7 +159,7 @@ function writeLayer(path: string, layer: ImageLayer): Promise<string> {
   const entries = [...layerEntries(layer)].sort(([a], [b]) => (a < b ? -1 : 1));
   return writeTar(path, async (tar) => {
     for (const [name, entry] of entries) {
-      if (entry.kind === 'folder') await add(tar, { name: `${name}/`, type: 'directory', mode: entry.mode });
+      if (entry.kind === 'directory') await add(tar, { name: `${name}/`, type: 'directory', mode: entry.mode });
       else if (entry.kind === 'link') await add(tar, { name, type: 'symlink', mode: 0o777, linkname: entry.target });
       else await addFile(tar, name, entry.file);
     }
@@ -219,7 +220,10 @@ function sha256(data: string): string {
 }
 
 /** Returns the files and links below a local directory, mapped to `path` in an image. */
-export async function folderContent(path: string, from: string): Promise<{ files: ImageFile[]; links: ImageLink[] }> {
+export async function directoryContent(
+  path: string,
+  from: string,
+): Promise<{ files: ImageFile[]; links: ImageLink[] }> {
   const files: ImageFile[] = [];
   const links: ImageLink[] = [];
   for (const entry of await readdir(from, { recursive: true, withFileTypes: true })) {

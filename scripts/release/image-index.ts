@@ -25,7 +25,7 @@ const media = (kind: string): string => `application/vnd.oci.image.${kind}`;
 /**
  * Crossplane's CLI identifies the metadata layer with a label, but Crossplane expects an annotation in the manifest.
  */
-const MARK = 'io.crossplane.xpkg';
+const XPKG_ANNOTATION = 'io.crossplane.xpkg';
 
 /**
  * @param archives docker-archive tars or Crossplane packages, one per architecture
@@ -45,8 +45,8 @@ export async function imageIndex(archives: readonly string[], tag: string): Prom
     const { architecture, os, config } = JSON.parse(file(image.Config).toString()) as Config;
     const layers = image.Layers.map((name) => {
       const layer = layout.add(media('layer.v1.tar+gzip'), name.endsWith('.gz') ? file(name) : gzipSync(file(name)));
-      const mark = config.Labels?.[`${MARK}:${layer.digest}`];
-      return mark === undefined ? layer : { ...layer, annotations: { [MARK]: mark } };
+      const mark = config.Labels?.[`${XPKG_ANNOTATION}:${layer.digest}`];
+      return mark === undefined ? layer : { ...layer, annotations: { [XPKG_ANNOTATION]: mark } };
     });
     const manifest = {
       schemaVersion: 2,

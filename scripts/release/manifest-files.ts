@@ -3,7 +3,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { builds, ownOrBuilt } from '../lib/builds.ts';
+import { builds, findOrBuild } from '../lib/builds.ts';
 import { run } from '../lib/command.ts';
 import { filesBelow, tarGz } from './archive.ts';
 import { root } from './bundle.ts';
@@ -35,7 +35,7 @@ async function chartArchive(prefix: string, digests: Digests): Promise<Buffer> {
  * @param prefix registry and path of the images
  */
 export async function manifestFiles(prefix: string, digests: Digests): Promise<ReadonlyMap<string, Buffer>> {
-  const kubectl = await ownOrBuilt('kubectl', builds.kubernetes);
+  const kubectl = await findOrBuild('kubectl', builds.kubernetes);
   const manifests = await run([kubectl, 'kustomize', join(root, 'deploy')]);
   const chart = await chartArchive(prefix, digests);
   return new Map([

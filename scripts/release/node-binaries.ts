@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../lib/command.ts';
-import { cachedFolder } from './cached-folder.ts';
+import { cachedDirectory } from './cached-directory.ts';
 
 type NodePackage = { readonly name: string; readonly version: string; readonly sha512: string };
 
@@ -58,7 +58,7 @@ export async function nodeLicense(): Promise<Buffer> {
 
 function unpacked(system: System): Promise<string> {
   const { name, version, sha512 }: NodePackage = nodePackages[system];
-  return cachedFolder(`${name}-${version}`, async (scratch) => {
+  return cachedDirectory(`${name}-${version}`, async (scratch) => {
     const packed = await run(['npm', 'pack', `${name}@${version}`, '--silent', '--pack-destination', scratch], {
       timeoutMs: 600_000,
     });

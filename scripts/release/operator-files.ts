@@ -1,6 +1,6 @@
 /** The release files that install the operator: images, packages, chart and manifests. */
 import { join } from 'node:path';
-import { builds, ensureBuilds, programPath } from '../lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../lib/builds.ts';
 import { run } from '../lib/command.ts';
 import { buildFunctionPackage, buildRuntime, type RunCrossplane } from './build.ts';
 import { chartArtifactFile } from './chart-artifact.ts';
@@ -14,7 +14,7 @@ const imageFile = (name: string): string => `${name}-${release}.oci.tar`;
 
 export const crossplane: RunCrossplane = async (args) => {
   await ensureBuilds([builds.crossplaneCli]);
-  return run([programPath(builds.crossplaneCli, 'crossplane'), ...args], { timeoutMs: 600_000 });
+  return run([binaryPath(builds.crossplaneCli, 'crossplane'), ...args], { timeoutMs: 600_000 });
 };
 
 /**
@@ -59,16 +59,16 @@ const push = (archive: string, reference: string, flags: readonly string[]): Pro
   });
 
 /** Pushes the chart from a release directory. Helm expects the chart's version as the tag, without a `v`. */
-export async function pushChart(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
-  await push(join(folder, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
+export async function pushChart(directory: string, prefix: string, ...flags: readonly string[]): Promise<void> {
+  await push(join(directory, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
 }
 
 /**
  * Pushes the images from a release directory, and then the chart that refers to them. `flags` are for `skopeo copy`.
  */
-export async function pushImages(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
+export async function pushImages(directory: string, prefix: string, ...flags: readonly string[]): Promise<void> {
   for (const name of [runtimeName, functionName, configurationName]) {
-    await push(join(folder, imageFile(name)), `${prefix}/${name}:${release}`, flags);
+    await push(join(directory, imageFile(name)), `${prefix}/${name}:${release}`, flags);
   }
-  await pushChart(folder, prefix, ...flags);
+  await pushChart(directory, prefix, ...flags);
 }

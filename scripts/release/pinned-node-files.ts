@@ -7,7 +7,7 @@ import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { CommandFailed, run } from '../lib/command.ts';
-import { cachedFolder } from './cached-folder.ts';
+import { cachedDirectory } from './cached-directory.ts';
 import { type ImageFile, nodeFiles } from './image-archive.ts';
 import { nodeBinary } from './node-binaries.ts';
 
@@ -22,9 +22,9 @@ export const debianPackages = {
 };
 
 /** Debian's multiarch directory and the loader's path, per architecture. */
-export const places: Readonly<Record<Architecture, { readonly folder: string; readonly loader: string }>> = {
-  amd64: { folder: 'x86_64-linux-gnu', loader: '/lib64/ld-linux-x86-64.so.2' },
-  arm64: { folder: 'aarch64-linux-gnu', loader: '/lib/ld-linux-aarch64.so.1' },
+export const libraryPaths: Readonly<Record<Architecture, { readonly directory: string; readonly loader: string }>> = {
+  amd64: { directory: 'x86_64-linux-gnu', loader: '/lib64/ld-linux-x86-64.so.2' },
+  arm64: { directory: 'aarch64-linux-gnu', loader: '/lib/ld-linux-aarch64.so.1' },
 };
 
 const libraries = ['libc.so.6', 'libdl.so.2', 'libgcc_s.so.1', 'libm.so.6', 'libpthread.so.0'];
@@ -40,7 +40,7 @@ export async function pinnedNodeSystem(
   packages = Object.entries(debianPackages).map(([name, version]) => `${name}=${version}`),
 ): Promise<NodeSystem> {
   const unpacked = await unpackedPackages(architecture, packages);
-  const { folder, loader } = places[architecture];
+  const { directory, loader } = libraryPaths[architecture];
   const file = async (from: string, path = from): Promise<ImageFile> => ({
     path,
     from: await realpath(join(unpacked, from)),
@@ -48,9 +48,9 @@ export async function pinnedNodeSystem(
   });
   const found = await Promise.all([
     // In the package, the standard path is a symlink that would resolve to this machine's loader.
-    file(`/lib/${folder}/${basename(loader)}`, loader),
-    ...libraries.map((name) => file(`/lib/${folder}/${name}`)),
-    file(`/usr/lib/${folder}/libstdc++.so.6`),
+    file(`/lib/${directory}/${basename(loader)}`, loader),
+    ...libraries.map((name) => file(`/lib/${directory}/${name}`)),
+    file(`/usr/lib/${directory}/libstdc++.so.6`),
   ]);
   const certificates = { content: `${rootCertificates.join('\n')}\n` };
   const files = nodeFiles(await nodeBinary(`linux/${architecture}`), found, certificates);
@@ -60,7 +60,7 @@ export async function pinnedNodeSystem(
 /** Downloads the packages with apt, which verifies Debian's signature, and unpacks them into the cache. */
 function unpackedPackages(architecture: Architecture, packages: readonly string[]): Promise<string> {
   const digest = createHash('sha256').update(packages.join()).digest('hex').slice(0, 12);
-  return cachedFolder(`debian-${architecture}-${digest}`, async (scratch) => {
+  return cachedDirectory(`debian-${architecture}-${digest}`, async (scratch) => {
     const apt = await aptIn(scratch, architecture);
     await apt('update');
     await apt('download', ...packages).catch((error: unknown) => {
@@ -78,11 +78,11 @@ function unpackedPackages(architecture: Architecture, packages: readonly string[
 }
 
 /** Runs apt with private lists and settings, leaving the system's unchanged. */
-async function aptIn(folder: string, architecture: Architecture): Promise<(...args: string[]) => Promise<string>> {
-  for (const path of ['lists/partial', 'archives/partial']) await mkdir(join(folder, path), { recursive: true });
+async function aptIn(directory: string, architecture: Architecture): Promise<(...args: string[]) => Promise<string>> {
+  for (const path of ['lists/partial', 'archives/partial']) await mkdir(join(directory, path), { recursive: true });
   const source = 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org';
   const sources = `${source}/debian bookworm main\n${source}/debian-security bookworm-security main\n`;
-  await writeFile(join(folder, 'sources.list'), sources);
+  await writeFile(join(directory, 'sources.list'), sources);
   const settings = [
     `APT::Architecture=${architecture}`,
     `APT::Architectures=${architecture}`,
@@ -90,10 +90,10 @@ async function aptIn(folder: string, architecture: Architecture): Promise<(...ar
     'APT::Sandbox::User=',
     'Acquire::Languages=none',
     'Dir::State::status=/dev/null',
-    `Dir::State::Lists=${join(folder, 'lists')}`,
-    `Dir::Cache=${folder}`,
-    `Dir::Etc::SourceList=${join(folder, 'sources.list')}`,
+    `Dir::State::Lists=${join(directory, 'lists')}`,
+    `Dir::Cache=${directory}`,
+    `Dir::Etc::SourceList=${join(directory, 'sources.list')}`,
     'Dir::Etc::SourceParts=/dev/null',
   ].flatMap((setting) => ['-o', setting]);
-  return (...args) => run(['apt-get', ...settings, ...args], { cwd: folder, timeoutMs: 300_000 });
+  return (...args) => run(['apt-get', ...settings, ...args], { cwd: directory, timeoutMs: 300_000 });
 }

@@ -10,34 +10,37 @@ import { nodePackages } from './node-binaries.ts';
 import { launcher } from './plugin.ts';
 import { embedded, krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';
 
-let folder: string;
+let directory: string;
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'plugin-files-'));
+  directory = await mkdtemp(join(tmpdir(), 'plugin-files-'));
 });
-after(() => rm(folder, { recursive: true }));
+after(() => rm(directory, { recursive: true }));
 
 const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` };
 
 test('the npm package is reproducible and installs both executables', async () => {
   const [archive, again] = [await npmPackage(), await npmPackage()];
   assert.ok(archive.equals(again));
-  const file = join(folder, 'package.tgz');
+  const file = join(directory, 'package.tgz');
   await writeFile(file, archive);
-  await run(['npm', 'install', '--global', '--offline', '--prefix', folder, '--cache', join(folder, 'cache'), file], {
-    env,
-  });
-  const program = (name: string): string => join(folder, 'bin', name);
+  await run(
+    ['npm', 'install', '--global', '--offline', '--prefix', directory, '--cache', join(directory, 'cache'), file],
+    {
+      env,
+    },
+  );
+  const program = (name: string): string => join(directory, 'bin', name);
   const version = await run([program('kubectl-etcd'), 'version', '--client'], { env });
   assert.equal(version, `kubectl-etcd  v${manifest.version}\n`);
   assert.match(await run([program('kubectl_complete-etcd'), 'stat'], { env }), /^status\t/);
 });
 
 test('"npm run plugin" installs a plugin that needs neither the Node.js in the PATH nor the checkout', async () => {
-  const [bin, outdated] = [join(folder, 'installed'), join(folder, 'outdated')];
+  const [bin, outdated] = [join(directory, 'installed'), join(directory, 'outdated')];
   await mkdir(outdated);
   await writeFile(join(outdated, 'node'), '#!/bin/sh\necho "this Node.js is too old" >&2; exit 1\n', { mode: 0o755 });
   await run([process.execPath, join(import.meta.dirname, 'plugin.ts'), '--to', bin]);
-  const asUser = { env: { PATH: [bin, outdated, '/usr/bin', '/bin'].join(delimiter) }, cwd: folder };
+  const asUser = { env: { PATH: [bin, outdated, '/usr/bin', '/bin'].join(delimiter) }, cwd: directory };
   assert.equal(await run(['kubectl-etcd', 'version', '--client'], asUser), `kubectl-etcd  v${manifest.version}\n`);
   assert.match(await run(['kubectl_complete-etcd', 'stat'], asUser), /^status\t/);
   for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
@@ -48,7 +51,7 @@ test('the payload of the single executable is reproducible', async () => {
 });
 
 test('the macOS launcher uses the Node.js next to it, even when called through a symlink', async () => {
-  const [archive, bin] = [join(folder, 'archive'), join(folder, 'links')];
+  const [archive, bin] = [join(directory, 'archive'), join(directory, 'links')];
   for (const path of [archive, bin]) await mkdir(path);
   await writeFile(join(archive, 'kubectl-etcd'), launcher('node'), { mode: 0o755 });
   await writeFile(join(archive, 'kubectl-etcd.cjs'), 'console.log(process.execPath, process.argv.slice(2))');

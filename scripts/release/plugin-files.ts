@@ -16,22 +16,22 @@ import { bundled, bundlePlugin, completerName, launcher, pluginEngines, pluginNa
 
 const description = 'Explains the state of etcd clusters and helps to repair them';
 
-async function inScratch<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
+async function inScratch<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  const directory = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
   try {
-    return await work(folder);
+    return await work(directory);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
 /** The bundled plugin and its companion files, without Node.js. */
 const scripts = (): Promise<ArchivedFiles> =>
-  inScratch(async (folder) => {
-    await bundlePlugin(folder);
+  inScratch(async (directory) => {
+    await bundlePlugin(directory);
     const isProgram = (name: string): boolean => name === pluginName || name === completerName;
     return Object.fromEntries(
-      [...(await filesBelow(folder))].map(([name, content]) => [name, { content, isProgram: isProgram(name) }]),
+      [...(await filesBelow(directory))].map(([name, content]) => [name, { content, isProgram: isProgram(name) }]),
     );
   });
 
@@ -62,26 +62,26 @@ export async function npmPackage(): Promise<Buffer> {
  * paths are relative because they are embedded, and there is no code cache because V8's output varies between runs.
  */
 export const embedded = (): Promise<Buffer> =>
-  inScratch(async (folder) => {
-    const program = await readFile(await bundlePlugin(folder), 'utf8');
+  inScratch(async (directory) => {
+    const program = await readFile(await bundlePlugin(directory), 'utf8');
     await build({
       ...bundled,
-      absWorkingDir: folder,
+      absWorkingDir: directory,
       // A shebang line is valid only in a file on disk.
-      stdin: { contents: program.replace(/^#!.*\n/, ''), resolveDir: folder },
+      stdin: { contents: program.replace(/^#!.*\n/, ''), resolveDir: directory },
       target: 'node24',
       outfile: 'main.cjs',
     });
     const config = { main: 'main.cjs', output: 'embedded', disableExperimentalSEAWarning: true };
-    await writeFile(join(folder, 'config.json'), JSON.stringify(config));
-    await run([process.execPath, '--experimental-sea-config', 'config.json'], { cwd: folder });
-    return readFile(join(folder, 'embedded'));
+    await writeFile(join(directory, 'config.json'), JSON.stringify(config));
+    await run([process.execPath, '--experimental-sea-config', 'config.json'], { cwd: directory });
+    return readFile(join(directory, 'embedded'));
   });
 
 /** Returns the Node.js binary for a platform, with the plugin embedded. */
 export const singleExecutable = (system: System): Promise<Buffer> =>
-  inScratch(async (folder) => {
-    const [program, resource] = [join(folder, 'program'), join(folder, 'embedded')];
+  inScratch(async (directory) => {
+    const [program, resource] = [join(directory, 'program'), join(directory, 'embedded')];
     await writeFile(resource, await embedded());
     const node = await nodeBinary(system);
     if (system.startsWith('windows/')) await writeFile(program, withoutSignature(await readFile(node)));

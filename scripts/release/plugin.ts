@@ -73,19 +73,19 @@ const forBrowser = async (entryPoint: string): Promise<string> => {
  * Writes the plugin into a directory, replacing the file atomically so that a running `--watch` is unaffected.
  * @returns the path of the file
  */
-export async function bundlePlugin(folder: string): Promise<string> {
-  const file = join(folder, pluginName);
+export async function bundlePlugin(directory: string): Promise<string> {
+  const file = join(directory, pluginName);
   const scratch = `${file}.${process.pid}.part`;
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   try {
     await build({ ...bundled, entryPoints: ['kubectl/lazy.ts'], outfile: scratch });
-    await rename(scratch, join(folder, rulesName));
+    await rename(scratch, join(directory, rulesName));
     const [script, style] = await Promise.all(
       ['kubectl/commands/ui/browser/main.ts', 'kubectl/commands/ui/browser/page.css'].map(forBrowser),
     );
     const define = { PAGE_SCRIPT: JSON.stringify(script), PAGE_STYLE: JSON.stringify(style) };
     await build({ ...bundled, entryPoints: ['kubectl/commands/ui/assets.ts'], outfile: scratch, define });
-    await rename(scratch, join(folder, pageName));
+    await rename(scratch, join(directory, pageName));
     await build({
       ...bundled,
       entryPoints: ['kubectl/main.ts'],
@@ -95,7 +95,7 @@ export async function bundlePlugin(folder: string): Promise<string> {
     });
     await chmod(scratch, 0o755);
     await rename(scratch, file);
-    await writeFile(join(folder, completerName), completer, { mode: 0o755 });
+    await writeFile(join(directory, completerName), completer, { mode: 0o755 });
   } finally {
     await rm(scratch, { force: true });
   }
@@ -116,11 +116,11 @@ exec "$folder/${node}" "$folder/${pluginName}.cjs" "$@"
  * old.
  * @returns the path of the plugin
  */
-async function installPlugin(folder: string): Promise<string> {
+async function installPlugin(directory: string): Promise<string> {
   // The name `node` would shadow the user's own, and kubectl would treat a `kubectl-` prefix as a plugin.
   const node = `node-for-${pluginName}`;
-  await mkdir(folder, { recursive: true });
-  await using scratch = await mkdtempDisposable(join(folder, `.${pluginName}-`));
+  await mkdir(directory, { recursive: true });
+  await using scratch = await mkdtempDisposable(join(directory, `.${pluginName}-`));
   const program = await bundlePlugin(scratch.path);
   await rename(program, `${program}.cjs`);
   await chmod(`${program}.cjs`, 0o644);
@@ -128,8 +128,8 @@ async function installPlugin(folder: string): Promise<string> {
   const dependencies = await readdir(scratch.path);
   await writeFile(program, launcher(node), { mode: 0o755 });
   // Unlike a write, a rename can replace a running binary.
-  for (const name of [...dependencies, pluginName]) await rename(join(scratch.path, name), join(folder, name));
-  return join(folder, pluginName);
+  for (const name of [...dependencies, pluginName]) await rename(join(scratch.path, name), join(directory, name));
+  return join(directory, pluginName);
 }
 
 if (import.meta.main) {

@@ -16,13 +16,13 @@ import { archiveFor, archiveName, krewManifest, npmPackage, systems } from './pl
 import { releaseNotes } from './release-notes.ts';
 
 const version = release.slice(1);
-const folder = join(root, 'dist');
+const directory = join(root, 'dist');
 const scratch = join(root, 'build/images-of-release');
 const sums: string[] = [];
 
 async function write(name: string, content: Buffer | string): Promise<void> {
   const bytes = Buffer.from(content);
-  await writeFile(join(folder, name), bytes);
+  await writeFile(join(directory, name), bytes);
   sums.push(checksumLine(name, bytes));
   console.log(`dist/${name}  ${(bytes.length / 1024).toFixed(0)} KB`);
 }
@@ -55,8 +55,8 @@ if (tag !== undefined && tag !== release) {
   throw new Error(`the tag is ${tag}, and package.json has version ${version}: correct one of them`);
 }
 // Leftover images from an earlier run would mask differences in this one.
-for (const path of [folder, scratch]) await rm(path, { recursive: true, force: true });
-await mkdir(folder);
+for (const path of [directory, scratch]) await rm(path, { recursive: true, force: true });
+await mkdir(directory);
 const nodes = [];
 for (const architecture of architectures) nodes.push(await pinnedNodeSystem(architecture));
 console.log(`building the images for ${architectures.join(' and ')}`);
@@ -65,9 +65,9 @@ await rm(scratch, { recursive: true });
 await writePlugin(downloads);
 await write(`etcd-operator-${version}.cdx.json`, await billOfMaterials());
 await write('RELEASE_NOTES.md', releaseNotes(await readFile(join(root, 'CHANGELOG.md'), 'utf8')));
-await writeFile(join(folder, 'SHA256SUMS'), sums.join(''));
+await writeFile(join(directory, 'SHA256SUMS'), sums.join(''));
 
 if (push) {
-  await pushImages(folder, prefix);
+  await pushImages(directory, prefix);
   console.log(`pushed the images and the chart to ${prefix}`);
 }

@@ -10,10 +10,10 @@ import { secondsSince } from '../../scripts/lib/progress.ts';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 
-const ENDING = '.test.ts';
+const SUFFIX = '.test.ts';
 
-const all = globSync(`*${ENDING}`, { cwd: import.meta.dirname })
-  .map((file) => basename(file, ENDING))
+const all = globSync(`*${SUFFIX}`, { cwd: import.meta.dirname })
+  .map((file) => basename(file, SUFFIX))
   .toSorted();
 
 const { args } = new Command('acceptance')
@@ -26,7 +26,7 @@ for (const name of args.length === 0 ? all : args) {
   // The previous test may have stopped a node or installed a different operator version.
   await installOperator(await connect({ addons: ['cert-manager', 's3'] }));
   const started = performance.now();
-  const file = join(import.meta.dirname, `${name}${ENDING}`);
+  const file = join(import.meta.dirname, `${name}${SUFFIX}`);
   const { status } = spawnSync(process.execPath, ['--test', file], { stdio: 'inherit' });
   if (status !== 0) process.exitCode = 1;
   results.push(`${status === 0 ? 'passed' : 'FAILED'}  ${name.padEnd(24)}${secondsSince(started)}`);

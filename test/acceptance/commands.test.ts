@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { CommandFailed } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { connected } from '../e2e/place.ts';
+import { connected } from '../e2e/namespace.ts';
 
 const { cluster } = await connected();
 
 /** Arguments of the commands in code blocks and inline code, up to the first shell operator. kubectl/pages.test.ts covers the plugin. */
-const commandsIn = (text: string): string[][] =>
+const extractCommands = (text: string): string[][] =>
   [...text.replaceAll('\\\n', ' ').matchAll(/(?:^ *\$? *|`)kubectl (?!etcd\b|krew\b)([^`\n]+)/gm)].map(
     ([, line = '']) =>
       [...line.replace(/ [#<>|&].*/, '').matchAll(/(?:'[^']*'|"[^"]*"|\S)+/g)].map(([word]) =>
@@ -49,7 +49,7 @@ test('detects a wrong verb, flag, kind or field', async () => {
 test('kubectl accepts every command in the docs', async (t) => {
   const commands = new Map<string, { page: string; words: string[] }>();
   for await (const page of glob(['README.md', 'docs/**/*.md'], { cwd: root })) {
-    for (const words of commandsIn(await readFile(join(root, page), 'utf8')))
+    for (const words of extractCommands(await readFile(join(root, page), 'utf8')))
       commands.set(words.join(' '), { page, words });
   }
   const wrong: string[] = [];

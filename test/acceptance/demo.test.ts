@@ -9,7 +9,7 @@ import { root } from '../../scripts/release/bundle.ts';
 import { sharedLibraries, writeImageArchive } from '../../scripts/release/image-archive.ts';
 import { registryImage, registryNamespace } from '../cluster/demo-registry.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { allKinds, placeIn } from '../e2e/place.ts';
+import { allKinds, useNamespace } from '../e2e/namespace.ts';
 import { freshCluster, onlyLocal } from './releases.ts';
 
 /**
@@ -17,8 +17,8 @@ import { freshCluster, onlyLocal } from './releases.ts';
  * directory of the official image.
  */
 async function writeRegistryImage(archive: string): Promise<void> {
-  const program = '/usr/bin/docker-registry';
-  const files = [program, ...sharedLibraries(await run(['ldd', program]))].map((path) => ({ path, from: path }));
+  const binary = '/usr/bin/docker-registry';
+  const files = [binary, ...sharedLibraries(await run(['ldd', binary]))].map((path) => ({ path, from: path }));
   const config = {
     version: '0.1',
     storage: { filesystem: { rootdirectory: '/var/lib/registry' } },
@@ -27,25 +27,25 @@ async function writeRegistryImage(archive: string): Promise<void> {
   await writeImageArchive(archive, {
     names: [registryImage],
     files: [...files, { path: '/config.yml', content: JSON.stringify(config) }],
-    entrypoint: [program, 'serve', '/config.yml'],
+    entrypoint: [binary, 'serve', '/config.yml'],
   });
 }
 
 test('the demo starts a registry if none is configured, and Pods cannot push to it', onlyLocal, async (t) => {
   t.after(() => down());
-  const place = await freshCluster();
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'demo-'));
-  const [archive, kubeconfig] = [join(folder.path, 'registry.tar'), join(folder.path, 'kubeconfig')];
+  const ns = await freshCluster();
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'demo-'));
+  const [archive, kubeconfig] = [join(directory.path, 'registry.tar'), join(directory.path, 'kubeconfig')];
   await writeRegistryImage(archive);
-  await place.cluster.loadImage(archive);
-  await copyFile(place.cluster.kubeconfigPath, kubeconfig);
+  await ns.cluster.loadImage(archive);
+  await copyFile(ns.cluster.kubeconfigPath, kubeconfig);
 
   const env = { ...process.env, KUBECONFIG: kubeconfig, ETCD_OPERATOR_REGISTRY: '' };
   const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 1_200_000 });
   t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== next steps')));
   assert.match(printed, /^greeting\nhello from etcd$/m);
 
-  const [pod] = await placeIn(place, registryNamespace).list(allKinds.pods);
+  const [pod] = await useNamespace(ns, registryNamespace).list(allKinds.pods);
   const upload = (port: number): Promise<Response> =>
     fetch(`http://${pod?.status?.podIP}:${port}/v2/other/blobs/uploads/`, { method: 'POST' });
   assert.equal((await upload(5000)).ok, false);

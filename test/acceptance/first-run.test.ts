@@ -15,7 +15,7 @@ import { onlyLocal } from './releases.ts';
 
 async function firstRun(t: TestContext, downloads: string): Promise<string> {
   await down();
-  for (const made of ['images', 'packages']) await rm(join(root, 'build', made), { recursive: true, force: true });
+  for (const stack of ['images', 'packages']) await rm(join(root, 'build', stack), { recursive: true, force: true });
   await using cache = await mkdtempDisposable(join(tmpdir(), 'first-run-'));
   const env = {
     ...process.env,

@@ -12,102 +12,102 @@ import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
 import { down } from '../cluster/lifecycle.ts';
 import { etcdctl } from '../e2e/client.ts';
+import { readShellBlocks } from '../e2e/docs-runner.ts';
 import { etcdCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { explained, type Place, refusal } from '../e2e/place.ts';
-import { stepsOf } from '../e2e/reader.ts';
-import { freshCluster, onlyLocal, patience, publishThisCommit, releaseFolder } from './releases.ts';
+import { expectRejection, type TestNamespace, withDiagnostics } from '../e2e/namespace.ts';
+import { freshCluster, onlyLocal, publishThisCommit, releaseDirectory, timeout } from './releases.ts';
 
 const page = await readFile(join(root, 'docs/getting-started/installation.md'), 'utf8');
 
-/** Runs the first command block after the given text on the page, appending `more` to its last command. */
-async function follow({ cluster }: Place, words: string, more = ''): Promise<void> {
-  const [, commands] = /```console\n(.*?)```/s.exec(page.split(words)[1] ?? '') ?? [];
-  assert.ok(commands, `docs/getting-started/installation.md has commands after "${words}"`);
-  await run(['sh', '-ec', `${commands.trimEnd()} ${more}`], { cwd: releaseFolder, env: cluster.env, ...patience });
+/** Runs the first command block after the given text on the page, appending `extraArgs` to its last command. */
+async function runDocumentedCommands({ cluster }: TestNamespace, marker: string, extraArgs = ''): Promise<void> {
+  const [, commands] = /```console\n(.*?)```/s.exec(page.split(marker)[1] ?? '') ?? [];
+  assert.ok(commands, `docs/getting-started/installation.md has commands after "${marker}"`);
+  await run(['sh', '-ec', `${commands.trimEnd()} ${extraArgs}`], {
+    cwd: releaseDirectory,
+    env: cluster.env,
+    ...timeout,
+  });
 }
 
 /** Follows the reinstallation steps of the runbook, which must preserve the Helm values. */
-async function installsAgainWithHelm(place: Place): Promise<void> {
-  await follow(place, '## With Helm', "--set 'runtime.args={--workers=32}'");
-  const [saveValues] = await stepsOf('runbooks/operator-down.md', 'Reinstall the operator');
-  await run(['sh', '-ec', saveValues], { cwd: releaseFolder, env: place.cluster.env });
-  await place.cluster.kubectl(['-n', systemNamespace, 'delete', 'deployments', '--all']);
-  await follow(place, '## With Helm', '-f values.yaml');
-  assert.match(
-    await place.cluster.kubectl(['-n', systemNamespace, 'get', 'deployments', '-o', 'yaml']),
-    /--workers=32/,
-  );
+async function assertHelmReinstallKeepsValues(ns: TestNamespace): Promise<void> {
+  await runDocumentedCommands(ns, '## With Helm', "--set 'runtime.args={--workers=32}'");
+  const [saveValues] = await readShellBlocks('runbooks/operator-down.md', 'Reinstall the operator');
+  await run(['sh', '-ec', saveValues], { cwd: releaseDirectory, env: ns.cluster.env });
+  await ns.cluster.kubectl(['-n', systemNamespace, 'delete', 'deployments', '--all']);
+  await runDocumentedCommands(ns, '## With Helm', '-f values.yaml');
+  assert.match(await ns.cluster.kubectl(['-n', systemNamespace, 'get', 'deployments', '-o', 'yaml']), /--workers=32/);
 }
 
-const check = ({ cluster }: Place, ...args: string[]): Promise<string> =>
+const check = ({ cluster }: TestNamespace, ...args: string[]): Promise<string> =>
   run([process.execPath, join(root, 'kubectl/main.ts'), 'check', ...args], { env: cluster.env });
 
 /** The XRD and Composition specs, with the name of the Function normalized. */
-async function definitions(place: Place): Promise<unknown> {
-  const text = await place.kubectl(['get', 'xrd,compositions', '-o', 'jsonpath-as-json={.items[*].spec}']);
+async function readDefinitions(ns: TestNamespace): Promise<unknown> {
+  const text = await ns.kubectl(['get', 'xrd,compositions', '-o', 'jsonpath-as-json={.items[*].spec}']);
   return JSON.parse(text.replaceAll('etcd-operator-function-etcd', 'function-etcd'));
 }
 
 const FUNCTION_PODS = ['-n', 'crossplane-system', 'get', 'pods', '-l', 'app.kubernetes.io/component=function-etcd'];
 
-async function stopsAndGoesOn(place: Place, install: string, uninstall: string): Promise<void> {
-  await etcdctl(place, 'demo', 'put', 'greeting', 'hello');
-  const before = uidsOf(await podsOf(place, 'demo'));
+async function assertSurvivesReinstall(ns: TestNamespace, install: string, uninstall: string): Promise<void> {
+  await etcdctl(ns, 'demo', 'put', 'greeting', 'hello');
+  const before = uidsOf(await podsOf(ns, 'demo'));
   const operatorPods = async (): Promise<string> =>
-    (await place.cluster.kubectl(FUNCTION_PODS)) +
-    (await place.cluster.kubectl(['-n', systemNamespace, 'get', 'pods']));
+    (await ns.cluster.kubectl(FUNCTION_PODS)) + (await ns.cluster.kubectl(['-n', systemNamespace, 'get', 'pods']));
   assert.match(await operatorPods(), /function-etcd.*etcd-operator-runtime/s);
-  await follow(place, uninstall);
-  await eventually('the operator Pods have terminated', async () => assert.equal(await operatorPods(), ''), patience);
-  assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
+  await runDocumentedCommands(ns, uninstall);
+  await eventually('the operator Pods have terminated', async () => assert.equal(await operatorPods(), ''), timeout);
+  assert.equal(await etcdctl(ns, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
 
-  await follow(place, install);
+  await runDocumentedCommands(ns, install);
   // Adding a member requires both the function and the controller to work.
-  await place.apply(etcdCluster('demo', { replicas: 4 }));
-  await ready(place, 'demo', patience);
-  assert.partialDeepStrictEqual(uidsOf(await podsOf(place, 'demo')), before);
-  assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
+  await ns.apply(etcdCluster('demo', { replicas: 4 }));
+  await ready(ns, 'demo', timeout);
+  assert.partialDeepStrictEqual(uidsOf(await podsOf(ns, 'demo')), before);
+  assert.equal(await etcdctl(ns, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
 }
 
 describe('on a new cluster', onlyLocal, () => {
   after(() => down());
-  let ofFirstWay: unknown;
+  let firstDefinitions: unknown;
 
-  for (const way of ['With Helm', 'With kubectl', 'As a Crossplane Configuration']) {
-    test(`${way}: an EtcdCluster becomes healthy, and keeps its Pods and data when the operator is uninstalled`, async (t) => {
-      const place = await freshCluster();
+  for (const method of ['With Helm', 'With kubectl', 'As a Crossplane Configuration']) {
+    test(`${method}: an EtcdCluster becomes healthy, and keeps its Pods and data when the operator is uninstalled`, async (t) => {
+      const ns = await freshCluster();
       await publishThisCommit();
-      assert.match(await check(place, '--before-install'), /you have permission to install the operator/);
+      assert.match(await check(ns, '--before-install'), /you have permission to install the operator/);
       const started = performance.now();
-      await follow(place, `## ${way}`);
-      await follow(place, '## Verifying the installation');
+      await runDocumentedCommands(ns, `## ${method}`);
+      await runDocumentedCommands(ns, '## Verifying the installation');
       t.diagnostic(`installed after ${secondsSince(started)}`);
-      await place.apply(etcdCluster('demo'));
-      await ready(place, 'demo', patience);
+      await ns.apply(etcdCluster('demo'));
+      await ready(ns, 'demo', timeout);
       t.diagnostic(`three members are serving after ${secondsSince(started)}`);
-      assert.match(await check(place), /^The operator is installed correctly.* ok +function /s);
-      ofFirstWay ??= await definitions(place);
-      assert.deepEqual(await definitions(place), ofFirstWay);
+      assert.match(await check(ns), /^The operator is installed correctly.* ok +function /s);
+      firstDefinitions ??= await readDefinitions(ns);
+      assert.deepEqual(await readDefinitions(ns), firstDefinitions);
 
-      const hasPackage = way.includes('Configuration');
+      const hasPackage = method.includes('Configuration');
       if (hasPackage) {
-        const refused = await refusal(place.kubectl(['delete', 'configurations', '--all']));
+        const refused = await expectRejection(ns.kubectl(['delete', 'configurations', '--all']));
         assert.match(refused, /every EtcdCluster would be deleted/);
       }
-      await explained(place, stopsAndGoesOn(place, `## ${way}`, `**${way}:**`));
-      if (way === 'With Helm') await installsAgainWithHelm(place);
-      if (hasPackage) await bringsItsFunction(place);
+      await withDiagnostics(ns, assertSurvivesReinstall(ns, `## ${method}`, `**${method}:**`));
+      if (method === 'With Helm') await assertHelmReinstallKeepsValues(ns);
+      if (hasPackage) await assertFunctionIsReinstalled(ns);
     });
   }
 });
 
 /** The manifests also include the Function. If it is deleted, Crossplane must reinstall it under the same name. */
-async function bringsItsFunction(place: Place): Promise<void> {
-  const wait = (...args: string[]): Promise<string> => place.kubectl(['wait', ...args, '--timeout=5m'], patience);
+async function assertFunctionIsReinstalled(ns: TestNamespace): Promise<void> {
+  const wait = (...args: string[]): Promise<string> => ns.kubectl(['wait', ...args, '--timeout=5m'], timeout);
   await wait('configurations', '--all', '--for=condition=Healthy');
-  const name = (await place.kubectl(['get', 'function.pkg', '-o', 'name'])).trim();
-  await place.kubectl(['delete', name]);
+  const name = (await ns.kubectl(['get', 'function.pkg', '-o', 'name'])).trim();
+  await ns.kubectl(['delete', name]);
   await wait(name, '--for=create');
   await wait(name, '--for=condition=Healthy');
 }

@@ -72,16 +72,16 @@ function nameOf(pod: Pod): string {
   return pod.metadata.name;
 }
 
-async function inPodOn(node: NodeName, ...command: string[]): Promise<string> {
+async function execOnNode(node: NodeName, ...command: string[]): Promise<string> {
   return cluster.kubectl(['-n', namespace, 'exec', nameOf(await podOn(node)), '--', ...command], { timeoutMs: 20_000 });
 }
 
 /** Whether the Pod on one node gets a response from the Pod on another. */
-async function reaches(from: NodeName, to: NodeName): Promise<boolean> {
+async function canReach(from: NodeName, to: NodeName): Promise<boolean> {
   const address = (await podOn(to)).status?.podIP;
   assert.ok(address, `the Pod on ${to} has no address`);
   try {
-    return (await inPodOn(from, 'nc', '-w', '2', address, '8080')).includes('here');
+    return (await execOnNode(from, 'nc', '-w', '2', address, '8080')).includes('here');
   } catch (error) {
     if (error instanceof CommandFailed && error.exitCode === 1) return false;
     throw error;
@@ -98,47 +98,47 @@ async function startedAt(node: NodeName): Promise<unknown> {
 }
 
 test('cutting a link partitions only those two nodes, in both directions', async () => {
-  assert.equal(await reaches('n1', 'n2'), true);
+  assert.equal(await canReach('n1', 'n2'), true);
   await faults.cutLink('n1', 'n2');
-  assert.equal(await reaches('n1', 'n2'), false);
-  assert.equal(await reaches('n2', 'n1'), false);
-  assert.equal(await reaches('n1', 'n3'), true);
-  assert.equal(await reaches('n3', 'n2'), true);
+  assert.equal(await canReach('n1', 'n2'), false);
+  assert.equal(await canReach('n2', 'n1'), false);
+  assert.equal(await canReach('n1', 'n3'), true);
+  assert.equal(await canReach('n3', 'n2'), true);
   await faults.healLink('n1', 'n2');
-  assert.equal(await reaches('n1', 'n2'), true);
-  assert.equal(await reaches('n2', 'n1'), true);
+  assert.equal(await canReach('n1', 'n2'), true);
+  assert.equal(await canReach('n2', 'n1'), true);
 });
 
 test('an isolated node is unreachable and becomes NotReady, and recovers when it is reconnected', async () => {
   await faults.cutLink('n3');
-  assert.equal(await reaches('n1', 'n3'), false);
+  assert.equal(await canReach('n1', 'n3'), false);
   await eventually('n3 is NotReady', async () => assert.equal(await isReady('n3'), false));
   await faults.healLink('n3');
   await eventually('n3 is Ready again', async () => assert.equal(await isReady('n3'), true));
-  await eventually('the Pod on n3 responds again', async () => assert.equal(await reaches('n1', 'n3'), true));
+  await eventually('the Pod on n3 responds again', async () => assert.equal(await canReach('n1', 'n3'), true));
 });
 
 test('Pods keep running while the kubelet and container runtime are stopped, and survive their restart', async () => {
   const before = await startedAt('n2');
   await faults.stopNode('n2', 'programs');
-  assert.equal(await reaches('n1', 'n2'), true);
+  assert.equal(await canReach('n1', 'n2'), true);
   await faults.startNode('n2');
   assert.equal(await isReady('n2'), true);
-  await eventually('the kubelet on n2 manages its Pod again', () => inPodOn('n2', 'true'));
+  await eventually('the kubelet on n2 manages its Pod again', () => execOnNode('n2', 'true'));
   assert.equal(await startedAt('n2'), before);
 });
 
 test('a power loss kills the Pods of a node immediately, and only data on disk survives', async () => {
-  await inPodOn('n2', 'sh', '-c', 'echo kept >/disk/file; echo lost >/memory/file');
+  await execOnNode('n2', 'sh', '-c', 'echo kept >/disk/file; echo lost >/memory/file');
   await faults.stopNode('n2', 'power');
-  assert.equal(await reaches('n1', 'n2'), false);
+  assert.equal(await canReach('n1', 'n2'), false);
   await faults.startNode('n2');
   await eventually('the Pod on n2 runs again', async () => {
     assert.equal((await podOn('n2')).status?.containerStatuses?.[0]?.restartCount, 1);
-    assert.equal(await reaches('n1', 'n2'), true);
+    assert.equal(await canReach('n1', 'n2'), true);
   });
-  assert.equal((await inPodOn('n2', 'cat', '/disk/file')).trim(), 'kept');
-  assert.equal((await inPodOn('n2', 'ls', '/memory')).trim(), '');
+  assert.equal((await execOnNode('n2', 'cat', '/disk/file')).trim(), 'kept');
+  assert.equal((await execOnNode('n2', 'ls', '/memory')).trim(), '');
 });
 
 test('a killed API server is unavailable until it is restarted, and loses no data', async () => {

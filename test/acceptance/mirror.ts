@@ -4,15 +4,15 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename } from 'node:path';
-import { ensureBuilds, type GoBuild, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, ensureBuilds, type GoBuild } from '../../scripts/lib/builds.ts';
 import type { Published } from '../../scripts/lib/downloads.ts';
 import { checksumLine, tarGz } from '../../scripts/release/archive.ts';
 
-async function contentOf(build: GoBuild, { holds }: Published): Promise<Buffer> {
-  if (typeof holds === 'string') return readFile(programPath(build, holds));
+async function buildArtifact(build: GoBuild, { holds }: Published): Promise<Buffer> {
+  if (typeof holds === 'string') return readFile(binaryPath(build, holds));
   const files: Record<string, { content: Buffer }> = {};
-  for (const [program, path] of Object.entries(holds))
-    files[path] = { content: await readFile(programPath(build, program)) };
+  for (const [binary, path] of Object.entries(holds))
+    files[path] = { content: await readFile(binaryPath(build, binary)) };
   return tarGz(files);
 }
 
@@ -21,7 +21,7 @@ export async function startMirror(builds: readonly GoBuild[]): Promise<AsyncDisp
   const files = new Map<string, Buffer | string>();
   for (const build of builds) {
     for (const file of build.published ?? []) {
-      const content = await contentOf(build, file);
+      const content = await buildArtifact(build, file);
       files.set(file.url, content).set(file.sha256, checksumLine(basename(file.url), content));
     }
   }

@@ -10,10 +10,10 @@ import { secondsSince } from '../../scripts/lib/progress.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { clusterIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
+import { condition, edit, getCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { allKinds, onSameCluster, type Place, placeIn } from '../e2e/place.ts';
-import { type SecureTraffic, secureTraffic, wayOf } from '../e2e/secure-traffic.ts';
+import { allKinds, onSameCluster, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
+import { readClientTls, type SecureTraffic, secureTraffic } from '../e2e/secure-traffic.ts';
 import {
   FIRST_RELEASE,
   freshCluster,
@@ -21,23 +21,23 @@ import {
   installChart,
   installFirstRelease,
   onlyLocal,
-  patience,
-  publishReleaseBefore,
+  publishPreviousRelease,
   publishThisCommit,
   RELEASE_BEFORE,
+  timeout,
 } from './releases.ts';
-import { tenClusters } from './ten-clusters.ts';
+import { createTenClusters } from './ten-clusters.ts';
 
 /** Long enough for the new controller to start a rollout, if it were going to. */
-const WATCHED_MS = 30_000;
+const OBSERVATION_MS = 30_000;
 const COMPOSED =
   'etcdquorums,etcdmembers,etcdcertificatesets,etcdsnapshotschedules,certificates,services,configmaps,networkpolicies';
 
 type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknown; data?: unknown };
 
 /** The resources that the function has composed. The generation also reveals a change that was reverted. */
-async function rendering(place: Place): Promise<unknown[]> {
-  const text = await place.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
+async function listComposedResources(ns: TestNamespace): Promise<unknown[]> {
+  const text = await ns.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
   return (JSON.parse(text) as { items: Composed[] }).items.map(({ kind, metadata, spec, data }) => {
     const { name, uid, generation, labels } = metadata;
     const { [ANNOTATIONS.rendering]: _, ...annotations } = metadata.annotations as Record<string, string>;
@@ -46,23 +46,23 @@ async function rendering(place: Place): Promise<unknown[]> {
 }
 
 /** Changes whenever a member restarts, because it then gets a new Pod or a new container. */
-const containers = async (place: Place): Promise<string[]> =>
-  (await place.list(allKinds.pods, LABELS.member)).map(({ metadata, status }) => {
+const listMemberContainers = async (ns: TestNamespace): Promise<string[]> =>
+  (await ns.list(allKinds.pods, LABELS.member)).map(({ metadata, status }) => {
     const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
     return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
   });
 
 /** Returns the controller and function images once no Pod runs any other image and a controller Pod holds the Lease. */
-async function runningImages(place: Place): Promise<string[]> {
-  const system = placeIn(place, systemNamespace);
+async function runningImages(ns: TestNamespace): Promise<string[]> {
+  const system = useNamespace(ns, systemNamespace);
   const probe = async (): Promise<string[]> => {
     const runtimes = await system.list(allKinds.pods);
-    const functions = await placeIn(place, 'crossplane-system').list(allKinds.pods, 'pkg.crossplane.io/function');
+    const functions = await useNamespace(ns, 'crossplane-system').list(allKinds.pods, 'pkg.crossplane.io/function');
     const images = [...runtimes, ...functions].map(
       ({ spec, status }) => status?.containerStatuses?.[0]?.ready && spec?.containers[0]?.image,
     );
     const runtime = await system.kubectl(['get', 'deployment', runtimeName, '-o', 'jsonpath={.spec..image}']);
-    const named = await place.kubectl(['get', 'function.pkg/function-etcd', '-o', 'jsonpath={.spec.package}']);
+    const named = await ns.kubectl(['get', 'function.pkg/function-etcd', '-o', 'jsonpath={.spec.package}']);
     // Crossplane omits the tag if there is a digest.
     const pack = named.replace(/:[^/:]+@/, '@');
     assert.deepEqual(images, [runtime, runtime, pack, pack]);
@@ -73,33 +73,33 @@ async function runningImages(place: Place): Promise<string[]> {
     );
     return [runtime, pack];
   };
-  return eventually('only the expected operator version is running', probe, { ...patience, everyMs: 3_000 });
+  return eventually('only the expected operator version is running', probe, { ...timeout, everyMs: 3_000 });
 }
 
 /**
  * Crossplane may not call the new function for up to an hour. Pausing and resuming forces a call, and `Synced` shows
  * when it has happened.
  */
-async function renderAgain(place: Place, names: readonly string[]): Promise<void> {
-  for (const [mark, status] of [
+async function forceRender(ns: TestNamespace, names: readonly string[]): Promise<void> {
+  for (const [suffix, status] of [
     ['=true', 'False'],
     ['-', 'True'],
   ] as const) {
-    await place.kubectl(['annotate', 'etcdclusters', '--all', `crossplane.io/paused${mark}`]);
-    for (const name of names) await condition(() => clusterIn(place, name), 'Synced', { status }, patience);
+    await ns.kubectl(['annotate', 'etcdclusters', '--all', `crossplane.io/paused${suffix}`]);
+    for (const name of names) await condition(() => getCluster(ns, name), 'Synced', { status }, timeout);
   }
-  for (const name of names) await ready(place, name, patience);
+  for (const name of names) await ready(ns, name, timeout);
 }
 
-async function startWriter(place: Place, name: string): Promise<SecureTraffic> {
-  const { spec, status } = await clusterIn(place, name);
-  const way = spec.tls === undefined ? undefined : await wayOf(place, name, status?.connection?.secretName);
-  return secureTraffic(place, name, {
-    ways: async () => [way],
+async function startWriter(ns: TestNamespace, name: string): Promise<SecureTraffic> {
+  const { spec, status } = await getCluster(ns, name);
+  const way = spec.tls === undefined ? undefined : await readClientTls(ns, name, status?.connection?.secretName);
+  return secureTraffic(ns, name, {
+    transports: async () => [way],
     everyMs: 500,
     fresh: false,
     prefix: 'written',
-    patienceMs: 30_000,
+    timeoutMs: 30_000,
   });
 }
 
@@ -109,29 +109,29 @@ type Changes = Readonly<Record<string, () => Promise<unknown>>>;
  * Applies each change to the operator while clients write, and asserts that the member containers and the result of the
  * last argument stay the same.
  */
-async function unnoticed(
-  { place, t }: { readonly place: Place; readonly t: TestContext },
+async function assertNoDisruption(
+  { ns, t }: { readonly ns: TestNamespace; readonly t: TestContext },
   names: readonly string[],
   changes: Changes,
-  look: () => Promise<unknown>,
+  captureObjects: () => Promise<unknown>,
 ): Promise<void> {
-  let images = await runningImages(place);
-  const state = async () => ({ objects: await look(), containers: await containers(place) });
+  let images = await runningImages(ns);
+  const state = async () => ({ objects: await captureObjects(), containers: await listMemberContainers(ns) });
   const before = await state();
   assert.deepEqual([names.length, before.containers.length], [10, 16]);
   await using open = new AsyncDisposableStack();
   const writers = new Map<string, SecureTraffic>();
-  for (const name of names) writers.set(name, open.use(await startWriter(place, name)));
+  for (const name of names) writers.set(name, open.use(await startWriter(ns, name)));
 
   for (const [what, change] of Object.entries(changes)) {
-    await onSameCluster({ place, t }, `the ${what} restarts no member`, async (own) => {
-      const [started, former] = [performance.now(), images];
+    await onSameCluster({ ns, t }, `the ${what} restarts no member`, async (own) => {
+      const [started, previous] = [performance.now(), images];
       await change();
-      images = await runningImages(place);
+      images = await runningImages(ns);
       own.diagnostic(`after ${secondsSince(started)}: ${images.join(', ')}`);
-      assert.ok(images.every((image) => !former.includes(image)));
-      await renderAgain(place, names);
-      await pause(WATCHED_MS);
+      assert.ok(images.every((image) => !previous.includes(image)));
+      await forceRender(ns, names);
+      await pause(OBSERVATION_MS);
       assert.deepEqual(await state(), before);
     });
   }
@@ -147,48 +147,44 @@ async function unnoticed(
 after(() => (onlyLocal.skip === false ? down() : undefined));
 
 test(`upgrading from ${FIRST_RELEASE} with kubectl does not disrupt ten clusters`, onlyLocal, async (t) => {
-  const place = await freshCluster('cert-manager', 's3');
-  await installFirstRelease(place.cluster);
-  await runningImages(place);
-  const names = await tenClusters(place, { hasNetworkPolicy: false });
-  const volumes = async (): Promise<string[]> => uidsOf(await place.list(allKinds.persistentvolumeclaims));
-  await unnoticed({ place, t }, names, { upgrade: () => installOperator(place.cluster) }, volumes);
+  const ns = await freshCluster('cert-manager', 's3');
+  await installFirstRelease(ns.cluster);
+  await runningImages(ns);
+  const names = await createTenClusters(ns, { hasNetworkPolicy: false });
+  const volumes = async (): Promise<string[]> => uidsOf(await ns.list(allKinds.persistentvolumeclaims));
+  await assertNoDisruption({ ns, t }, names, { upgrade: () => installOperator(ns.cluster) }, volumes);
 
-  await onSameCluster(
-    { place, t },
-    'a scale-up keeps the old template, and a requested restart replaces it',
-    async () => {
-      const probes = async (): Promise<unknown[]> =>
-        (await podsOf(place, 'older')).map(({ spec }) => spec?.containers[0]?.livenessProbe?.httpGet?.path);
-      const [first = ''] = uidsOf(await podsOf(place, 'older'));
-      await edit(place, 'older', { replicas: 3 });
-      await ready(place, 'older', patience);
-      assert.ok(uidsOf(await podsOf(place, 'older')).includes(first));
-      assert.deepEqual(await probes(), Array(3).fill('/livez'));
+  await onSameCluster({ ns, t }, 'a scale-up keeps the old template, and a requested restart replaces it', async () => {
+    const probes = async (): Promise<unknown[]> =>
+      (await podsOf(ns, 'older')).map(({ spec }) => spec?.containers[0]?.livenessProbe?.httpGet?.path);
+    const [first = ''] = uidsOf(await podsOf(ns, 'older'));
+    await edit(ns, 'older', { replicas: 3 });
+    await ready(ns, 'older', timeout);
+    assert.ok(uidsOf(await podsOf(ns, 'older')).includes(first));
+    assert.deepEqual(await probes(), Array(3).fill('/livez'));
 
-      await place.kubectl(['annotate', 'etcdcluster', 'older', `${ANNOTATIONS.restartedAt}=now`]);
-      const newest = Array(3).fill('/livez?exclude=serializable_read');
-      await eventually('every member has restarted', async () => assert.deepEqual(await probes(), newest), patience);
-      await ready(place, 'older', patience);
-    },
-  );
+    await ns.kubectl(['annotate', 'etcdcluster', 'older', `${ANNOTATIONS.restartedAt}=now`]);
+    const newest = Array(3).fill('/livez?exclude=serializable_read');
+    await eventually('every member has restarted', async () => assert.deepEqual(await probes(), newest), timeout);
+    await ready(ns, 'older', timeout);
+  });
 });
 
 test(
   `upgrading from ${RELEASE_BEFORE} with Helm and rolling back does not disrupt ten clusters`,
   onlyLocal,
   async (t) => {
-    const place = await freshCluster('cert-manager', 's3');
-    const [older, newer] = [await publishReleaseBefore(), await publishThisCommit()];
-    await installChart(place.cluster, older);
-    await runningImages(place);
-    const names = await tenClusters(place);
-    await renderAgain(place, names);
-    assert.ok((await rendering(place)).length > 5 * names.length);
+    const ns = await freshCluster('cert-manager', 's3');
+    const [older, newer] = [await publishPreviousRelease(), await publishThisCommit()];
+    await installChart(ns.cluster, older);
+    await runningImages(ns);
+    const names = await createTenClusters(ns);
+    await forceRender(ns, names);
+    assert.ok((await listComposedResources(ns)).length > 5 * names.length);
     const changes = {
-      upgrade: () => installChart(place.cluster, newer),
-      rollback: () => helm(place.cluster, 'rollback', 'etcd-operator'),
+      upgrade: () => installChart(ns.cluster, newer),
+      rollback: () => helm(ns.cluster, 'rollback', 'etcd-operator'),
     };
-    await unnoticed({ place, t }, names, changes, () => rendering(place));
+    await assertNoDisruption({ ns, t }, names, changes, () => listComposedResources(ns));
   },
 );

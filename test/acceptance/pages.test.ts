@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { root } from '../../scripts/release/bundle.ts';
 import { connect } from '../cluster/cluster.ts';
-import { bucketIn } from '../e2e/bucket.ts';
-import { clusterIn, condition, etcdCluster, OLDER_VERSION, podsOf, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { ensureBucket } from '../e2e/bucket.ts';
+import { createDocsRunner, readShellBlocks } from '../e2e/docs-runner.ts';
+import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { evacuateNode, waitForNode } from '../e2e/evacuate-node.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { connected, inNamespace } from '../e2e/place.ts';
-import { nodeIsBack, quietNode } from '../e2e/quiet-node.ts';
-import { readerIn, stepsOf } from '../e2e/reader.ts';
+import { connected, inNamespace } from '../e2e/namespace.ts';
 
 const connection = await connected();
 const { cluster } = connection;
@@ -18,8 +18,8 @@ const longWait = { deadlineMs: 300_000 };
 
 test(
   'quickstart.md: a key survives the replacement of a member and the deletion of its cluster',
-  inNamespace('first', async (place) => {
-    await using reader = await readerIn(place);
+  inNamespace('first', async (ns) => {
+    await using reader = await createDocsRunner(ns);
     const follow = (heading: string) => reader.follow('getting-started/quickstart.md', heading);
     assert.match(await follow('Create a cluster'), /3 of 3 members/);
     await follow('Write a key');
@@ -33,20 +33,20 @@ test(
 test(
   'upgrading-etcd.md: the target version is running when the commands return',
   { skip },
-  inNamespace('upgrade', async (place) => {
-    const bucket = await bucketIn(cluster, 'e2e-pages');
+  inNamespace('upgrade', async (ns) => {
+    const bucket = await ensureBucket(cluster, 'e2e-pages');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await place.apply(bucket.secret('s3'), etcdCluster('demo', { version: OLDER_VERSION, backup }));
-    await ready(place, 'demo', longWait);
-    await using reader = await readerIn(place);
+    await ns.apply(bucket.secret('s3'), etcdCluster('demo', { version: OLDER_VERSION, backup }));
+    await ready(ns, 'demo', longWait);
+    await using reader = await createDocsRunner(ns);
     const follow = (heading: string) => reader.follow('guides/upgrading-etcd.md', heading);
     assert.match(await follow('Preview the upgrade'), /restart/i);
     assert.match(await follow('Take a snapshot'), /is complete/);
     await follow('Change the version');
-    assert.equal((await clusterIn(place, 'demo')).status?.version, VERSION);
+    assert.equal((await getCluster(ns, 'demo')).status?.version, VERSION);
     await reader.run('kubectl etcd ctl demo --write -- put written after-the-upgrade');
     await follow('Roll back');
-    assert.equal((await clusterIn(place, 'demo')).status?.version, OLDER_VERSION);
+    assert.equal((await getCluster(ns, 'demo')).status?.version, OLDER_VERSION);
     assert.match(await reader.run('kubectl etcd ctl demo -- get written'), /after-the-upgrade/);
   }),
 );
@@ -54,14 +54,14 @@ test(
 test(
   'gitops.md: commits create a cluster and scale it up',
   { skip },
-  inNamespace('argocd', async (place, t) => {
+  inNamespace('argocd', async (ns, t) => {
     await connect({ addons: ['argocd'] });
     const application = ['-n', 'argocd', 'application/etcd-demo'];
-    await using reader = await readerIn(place);
+    await using reader = await createDocsRunner(ns);
     await reader.run(`git init --bare origin.git; git clone "file://$PWD/origin.git" work; cd work
     git config user.name Reader; git config user.email reader@example.org`);
-    const follow = (heading: string, cwd = join(reader.folder, 'work')) =>
-      reader.follow('guides/gitops.md', heading, { cwd, names: { NAMESPACE: place.namespace } });
+    const follow = (heading: string, cwd = join(reader.directory, 'work')) =>
+      reader.follow('guides/gitops.md', heading, { cwd, names: { NAMESPACE: ns.namespace } });
     await follow('Add the health checks', root);
     await follow('Commit a cluster');
     try {
@@ -72,7 +72,7 @@ test(
         async () => assert.match(await cluster.kubectl(['get', ...application]), /Synced +Healthy/),
         longWait,
       );
-      assert.equal((await podsOf(place, 'demo')).length, 5);
+      assert.equal((await podsOf(ns, 'demo')).length, 5);
     } finally {
       await cluster.kubectl(['delete', '--ignore-not-found', ...application]);
     }
@@ -82,31 +82,31 @@ test(
 test(
   'node-failure.md: every node ends up with a member again',
   { skip },
-  inNamespace('node-died', async (place, t) => {
+  inNamespace('node-died', async (ns, t) => {
     const faults = cluster.faults ?? assert.fail('the local cluster supports fault injection');
-    const node = await quietNode(connection);
-    await place.apply(etcdCluster('demo'));
-    await ready(place, 'demo', longWait);
-    const pod = (await podsOf(place, 'demo')).find(({ spec }) => spec?.nodeName === node);
+    const node = await evacuateNode(connection);
+    await ns.apply(etcdCluster('demo'));
+    await ready(ns, 'demo', longWait);
+    const pod = (await podsOf(ns, 'demo')).find(({ spec }) => spec?.nodeName === node);
     assert.ok(pod, `demo has a member on ${node}`);
-    await using reader = await readerIn(place);
+    await using reader = await createDocsRunner(ns);
     const names = { NODE: node, MEMBER: pod.metadata.name.replace(/-\w+$/, '') };
     const follow = (heading: string) => reader.follow('runbooks/node-failure.md', heading, { names });
     try {
       await faults.stopNode(node, 'power');
-      await condition(() => clusterIn(place, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
+      await condition(() => getCluster(ns, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
       const output = await follow('Diagnosis');
       t.diagnostic(output);
       assert.match(output, new RegExp(`node ${node} has not been ready.*replaced after`));
       await follow('The node will not come back');
-      assert.equal((await clusterIn(place, 'demo')).status?.readyMembers, 3);
+      assert.equal((await getCluster(ns, 'demo')).status?.readyMembers, 3);
       await follow('The member is unschedulable');
     } finally {
       await faults.startNode(node);
     }
-    await nodeIsBack(connection, node);
+    await waitForNode(connection, node);
     await follow('Spread the members again');
-    const staying = (await podsOf(place, 'demo')).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const staying = (await podsOf(ns, 'demo')).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     assert.equal(new Set(staying.map(({ spec }) => spec?.nodeName)).size, 3);
   }),
 );
@@ -114,13 +114,15 @@ test(
 test(
   'quickstart.md: the checks pass, the images are pushed, and Helm would install them',
   { skip },
-  inNamespace('quickstart', async (place, t) => {
-    await using reader = await readerIn(place);
+  inNamespace('quickstart', async (ns, t) => {
+    await using reader = await createDocsRunner(ns);
     const registry = `${cluster.registry}/quickstart`;
     const how = { cwd: root, names: { REGISTRY: registry } };
-    const [check] = await stepsOf('getting-started/quickstart.md', 'Check the cluster');
-    t.diagnostic(await reader.run(`HOME='${reader.folder}' PATH='${dirname(process.execPath)}':$PATH\n${check}`, how));
-    const [install] = await stepsOf('getting-started/quickstart.md', 'Install the operator');
+    const [check] = await readShellBlocks('getting-started/quickstart.md', 'Check the cluster');
+    t.diagnostic(
+      await reader.run(`HOME='${reader.directory}' PATH='${dirname(process.execPath)}':$PATH\n${check}`, how),
+    );
+    const [install] = await readShellBlocks('getting-started/quickstart.md', 'Install the operator');
     // Use a dry run, because the other tests need the installed operator.
     const printed = await reader.run(`helm() { command helm "$@" --dry-run=server; }\n${install}`, how);
     assert.ok(printed.includes(`package: ${registry}/function-etcd`));

@@ -8,20 +8,20 @@ import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
-import { follow } from '../e2e/history.ts';
-import { allKinds, inNamespace } from '../e2e/place.ts';
-import { hasAlarmed } from './plugin/faults/alarms.ts';
-import { briefOfData, ofData } from './plugin/faults/data.ts';
-import { ofMembers } from './plugin/faults/members.ts';
-import { ofNodes } from './plugin/faults/nodes.ts';
-import { briefOfPods, ofPods } from './plugin/faults/pods.ts';
-import { briefOfRestores, ofRestores } from './plugin/faults/restores.ts';
-import { type Fault, PATIENCE } from './plugin/faults/scene.ts';
-import { ofSpace } from './plugin/faults/space.ts';
+import { recordHistory } from '../e2e/history.ts';
+import { allKinds, inNamespace } from '../e2e/namespace.ts';
+import { waitForAlertCondition } from './plugin/faults/alarms.ts';
+import { type Fault, TIMEOUT } from './plugin/faults/context.ts';
+import { briefDataFaults, dataFaults } from './plugin/faults/data.ts';
+import { memberFaults } from './plugin/faults/members.ts';
+import { nodeFaults } from './plugin/faults/nodes.ts';
+import { briefPodFaults, podFaults } from './plugin/faults/pods.ts';
+import { briefRestoreFaults, restoreFaults } from './plugin/faults/restores.ts';
+import { spaceFaults } from './plugin/faults/space.ts';
 import { openTerminal } from './plugin/terminal.ts';
 
-const together = { ...ofData, ...ofPods, ...ofSpace, ...ofMembers, ...ofRestores };
-const alone = { ...briefOfPods, ...briefOfData, ...briefOfRestores, ...ofNodes };
+const concurrentFaults = { ...dataFaults, ...podFaults, ...spaceFaults, ...memberFaults, ...restoreFaults };
+const serialFaults = { ...briefPodFaults, ...briefDataFaults, ...briefRestoreFaults, ...nodeFaults };
 
 // In a runbook, every third-level heading names a fault.
 test('each fault in the runbooks is injected here', async () => {
@@ -30,41 +30,41 @@ test('each fault in the runbooks is injected here', async () => {
     const headings = (await readFile(page, 'utf8')).matchAll(/^### (.*)$/gm);
     described.push(...[...headings].map(([, fault = '']) => fault));
   }
-  assert.deepEqual(Object.keys({ ...together, ...alone }).toSorted(), described.toSorted());
+  assert.deepEqual(Object.keys({ ...concurrentFaults, ...serialFaults }).toSorted(), described.toSorted());
 });
 
-const play = ([name, fault]: readonly [string, Fault]): void => {
+const testFault = ([name, fault]: readonly [string, Fault]): void => {
   test(
     name,
-    inNamespace('explain', async (place, t) => {
-      const terminal = await openTerminal(place, t);
-      await using history = await follow(place.kube, allKinds.etcdquorums, place);
-      let said = '';
-      const explain = async (says: RegExp): Promise<void> => {
-        ({ said } = await terminal.run('kubectl etcd explain demo'));
-        assert.ok(says.test(said), `it printed:\n${said}`);
+    inNamespace('explain', async (ns, t) => {
+      const terminal = await openTerminal(ns, t);
+      await using history = await recordHistory(ns.kube, allKinds.etcdquorums, ns);
+      let output = '';
+      const explain = async (expected: RegExp): Promise<void> => {
+        ({ output } = await terminal.run('kubectl etcd explain demo'));
+        assert.ok(expected.test(output), `it printed:\n${output}`);
       };
       await fault({
-        place,
+        ns,
         t,
         terminal,
-        explains: (says, patience) =>
-          eventually(`the output of explain matches ${says}`, () => explain(says), {
-            ...PATIENCE,
+        expectExplanation: (expected, timeout) =>
+          eventually(`the output of explain matches ${expected}`, () => explain(expected), {
+            ...TIMEOUT,
             everyMs: 4_000,
-            ...patience,
+            ...timeout,
           }),
       });
-      console.log(`=== ${name}\n${said}`);
-      t.diagnostic(await hasAlarmed(name, history));
+      console.log(`=== ${name}\n${output}`);
+      t.diagnostic(await waitForAlertCondition(name, history));
     }),
   );
 };
 
 describe('persistent faults that affect no other cluster', { concurrency: 6 }, () => {
-  Object.entries(together).forEach(play);
+  Object.entries(concurrentFaults).forEach(testFault);
 });
 
 describe('faults that are short-lived or need the whole Kubernetes cluster', () => {
-  Object.entries(alone).forEach(play);
+  Object.entries(serialFaults).forEach(testFault);
 });

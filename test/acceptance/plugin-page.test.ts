@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
-import { addressFrom, barriers, isTooWide, openIn, startBrowser } from '../contract/browser.ts';
+import { axeViolations, isTooWide, openPage, readPageUrl, startBrowser } from '../contract/browser.ts';
 import { etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
-import { inNamespace } from '../e2e/place.ts';
-import { killAfter, takeAway, volumeOf } from '../e2e/volume.ts';
+import { inNamespace } from '../e2e/namespace.ts';
+import { killAfter, moveDataAside, volumeOf } from '../e2e/volume.ts';
 import { openTerminal } from './plugin/terminal.ts';
 
 const SCREENS: Readonly<Record<string, BrowserContextOptions>> = {
@@ -39,7 +39,7 @@ const openWindow = async (
   options: BrowserContextOptions,
   screenshotPrefix: string,
 ) => {
-  const { page, wrong } = await openIn(browser, address, options);
+  const { page, problems: wrong } = await openPage(browser, address, options);
   await page.getByRole('link', { name: 'demo', exact: true }).waitFor();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
@@ -47,19 +47,19 @@ const openWindow = async (
     await page.getByText(text).first().waitFor();
     await page.getByRole('status').getByText(state).waitFor();
     await page.screenshot({ path: `${screenshotPrefix}-${stage}.png`, fullPage: true, caret: 'initial' });
-    assert.deepEqual([await barriers(page), await isTooWide(page), wrong], [[], false, []]);
+    assert.deepEqual([await axeViolations(page), await isTooWide(page), wrong], [[], false, []]);
   };
 };
 
 test(
   'the page follows a member that is killed and replaced',
-  inNamespace('page', async (place, t) => {
-    await place.apply(etcdCluster('demo'));
-    await ready(place, 'demo', { deadlineMs: 240_000 });
-    const { env } = await openTerminal(place, t, 'edit');
+  inNamespace('page', async (ns, t) => {
+    await ns.apply(etcdCluster('demo'));
+    await ready(ns, 'demo', { deadlineMs: 240_000 });
+    const { env } = await openTerminal(ns, t, 'edit');
     const plugin = spawn('kubectl', ['etcd', 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
     t.after(() => plugin.kill());
-    const address = await addressFrom(plugin);
+    const address = await readPageUrl(plugin);
     await assertRejections(address);
     await using browser = await startBrowser();
     const screenshots = await mkdtemp(join(tmpdir(), 'kubectl-etcd-screenshots-'));
@@ -69,11 +69,11 @@ test(
     );
     await Promise.all(windows.map((expectState) => expectState('before', 'healthy', /3 of 3/)));
 
-    const { metadata } = await podOf(place, 'demo-1');
-    const volume = await volumeOf(place, 'demo-1');
-    await killAfter(metadata, async () => void (await takeAway(volume)));
+    const { metadata } = await podOf(ns, 'demo-1');
+    const volume = await volumeOf(ns, 'demo-1');
+    await killAfter(metadata, async () => void (await moveDataAside(volume)));
     await Promise.all(windows.map((expectState) => expectState('killed', 'degraded', /Volume empty/)));
     await Promise.all(windows.map((expectState) => expectState('replaced', 'healthy', /Add member demo-1/)));
-    assert.notEqual((await podOf(place, 'demo-1')).metadata.name, metadata.name);
+    assert.notEqual((await podOf(ns, 'demo-1')).metadata.name, metadata.name);
   }),
 );

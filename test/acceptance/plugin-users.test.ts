@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../scripts/lib/command.ts';
 import { ready } from '../e2e/etcd-cluster.ts';
-import { inNamespace, type Place } from '../e2e/place.ts';
-import { securedCluster } from './plugin/secured.ts';
-import { assertInPage, openTerminal, type Terminal } from './plugin/terminal.ts';
+import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { createSecuredCluster } from './plugin/secured.ts';
+import { assertMatchesTranscript, openTerminal, type Terminal } from './plugin/terminal.ts';
 
 const asEditor = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd status demo', /3 of 3 members, one can fail without losing quorum/);
@@ -38,14 +38,14 @@ const asViewer = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd restore demo first --yes', /You lack permission to create etcdrestores/, 1);
 };
 
-const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> => {
+const asAdministrator = async ({ type }: Terminal, ns: TestNamespace): Promise<void> => {
   await type('kubectl etcd version', /runtime +v/);
   await type('kubectl etcd check', /installed correctly/);
   await type('kubectl etcd policy demo', /FIELD/);
   await type('kubectl etcd certs demo', /cert-manager/);
   await type('kubectl etcd ctl demo --write -- del /app/greeting', /^1/);
   await type('kubectl etcd restore demo first --yes', /demo is serving the restored data/);
-  await ready(place, 'demo', { deadlineMs: 240_000 });
+  await ready(ns, 'demo', { deadlineMs: 240_000 });
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
   await type('kubectl etcd recover demo', /demo has quorum/);
   await type('kubectl etcd report demo', /Wrote \S+ \(\d+ files/);
@@ -53,23 +53,23 @@ const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> 
 
 test(
   'each role can do what it is permitted to, sees which permissions are missing, and sees no secrets',
-  inNamespace('users', async (place, t) => {
-    const secrets = await securedCluster(place);
+  inNamespace('users', async (ns, t) => {
+    const secrets = await createSecuredCluster(ns);
     for (const [role, work] of [
       ['edit', asEditor],
       ['view', asViewer],
       [undefined, asAdministrator],
     ] as const) {
-      await ready(place, 'demo');
-      const terminal = await openTerminal(place, t, role);
-      await work(terminal, place);
-      const archives = await run(['find', terminal.folder, '-name', '*.tar.gz', '-exec', 'tar', '-xzOf', '{}', ';']);
+      await ready(ns, 'demo');
+      const terminal = await openTerminal(ns, t, role);
+      await work(terminal, ns);
+      const archives = await run(['find', terminal.directory, '-name', '*.tar.gz', '-exec', 'tar', '-xzOf', '{}', ';']);
       const shown = terminal.transcript() + archives;
       assert.deepEqual(
         secrets.filter((secret) => shown.includes(secret)),
         [],
       );
-      await assertInPage(`${role ?? 'admin'}.txt`, terminal);
+      await assertMatchesTranscript(`${role ?? 'admin'}.txt`, terminal);
     }
   }),
 );

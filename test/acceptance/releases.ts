@@ -7,16 +7,16 @@ import { join } from 'node:path';
 import { run, succeeds } from '../../scripts/lib/command.ts';
 import { toStderr } from '../../scripts/lib/progress.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { cachedFolder } from '../../scripts/release/cached-folder.ts';
+import { cachedDirectory } from '../../scripts/release/cached-directory.ts';
 import { architecture, nodeRuntimeFiles } from '../../scripts/release/image-archive.ts';
 import { functionName, release, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { crossplane, operatorFiles, pushImages } from '../../scripts/release/operator-files.ts';
 import type { Architecture } from '../../scripts/release/pinned-node-files.ts';
 import { type Cluster, namedKubeconfig, type OptionalAddon } from '../cluster/cluster.ts';
 import { ensureProgram } from '../cluster/debian.ts';
+import { registryAddress } from '../cluster/layout.ts';
 import { down, up } from '../cluster/lifecycle.ts';
-import { registryAddress } from '../cluster/places.ts';
-import { connectAnew, type Place, placeIn } from '../e2e/place.ts';
+import { reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
 /** The commit of the previous release. Update it after each release (docs/design/packaging.md#upgrade-tests). */
 export const RELEASE_BEFORE = '2a6264e';
@@ -25,15 +25,15 @@ export const FIRST_RELEASE = 'eefc313';
 
 const prefix = `${registryAddress}/etcd-operator`;
 /** Contains `dist/` as written by `npm run release`, but only for the host architecture and without the plugin. */
-export const releaseFolder = join(root, 'build/acceptance');
-export const patience = { deadlineMs: 600_000, timeoutMs: 600_000, everyMs: 1_000 };
+export const releaseDirectory = join(root, 'build/acceptance');
+export const timeout = { deadlineMs: 600_000, timeoutMs: 600_000, everyMs: 1_000 };
 export const onlyLocal = { skip: namedKubeconfig(process.env) !== undefined && 'replaces the local cluster' };
 
 /** Replaces the local cluster with one on which the operator has never been installed. */
-export async function freshCluster(...addons: OptionalAddon[]): Promise<Place> {
+export async function freshCluster(...addons: OptionalAddon[]): Promise<TestNamespace> {
   await down();
   await up({ addons });
-  return placeIn(await connectAnew(), 'default');
+  return useNamespace(await reconnect(), 'default');
 }
 
 let written: Promise<void> | undefined;
@@ -41,14 +41,14 @@ let written: Promise<void> | undefined;
 async function writeRelease(dist: string): Promise<void> {
   const system = { architecture: architecture as Architecture, files: await nodeRuntimeFiles(process.execPath) };
   await mkdir(dist, { recursive: true });
-  for (const [name, content] of await operatorFiles(prefix, [system], releaseFolder)) {
+  for (const [name, content] of await operatorFiles(prefix, [system], releaseDirectory)) {
     await writeFile(join(dist, name), content);
   }
 }
 
 /** @returns the Helm arguments that select this commit's chart */
 export async function publishThisCommit(): Promise<string[]> {
-  const dist = join(releaseFolder, 'dist');
+  const dist = join(releaseDirectory, 'dist');
   await ensureProgram('skopeo', 'skopeo', toStderr);
   written ??= writeRelease(dist);
   await written;
@@ -56,11 +56,11 @@ export async function publishThisCommit(): Promise<string[]> {
   return [join(dist, `etcd-operator-${release.slice(1)}.tgz`)];
 }
 
-type Published = { readonly folder: string; readonly runtime: string; readonly functionPackage: string };
+type Published = { readonly directory: string; readonly runtime: string; readonly functionPackage: string };
 
 /** Builds an earlier release with its own build scripts and dependencies. */
 async function publishRelease(commit: string): Promise<Published> {
-  const folder = await cachedFolder(`release-${commit}`, async (scratch) => {
+  const directory = await cachedDirectory(`release-${commit}`, async (scratch) => {
     if (!(await succeeds(['git', 'cat-file', '-e', `${commit}^{commit}`], { cwd: root }))) {
       throw new Error(`Release commit ${commit} is missing from this clone. Run: git fetch --unshallow`);
     }
@@ -70,40 +70,40 @@ async function publishRelease(commit: string): Promise<Published> {
     await rm(archive);
     return scratch;
   });
-  await run([process.execPath, 'scripts/ready.cjs'], { cwd: folder, ...patience });
+  await run([process.execPath, 'scripts/ready.cjs'], { cwd: directory, ...timeout });
   // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
   const build = (await import(
-    join(folder, 'scripts/release/build.ts')
+    join(directory, 'scripts/release/build.ts')
   )) as typeof import('../../scripts/release/build.ts');
   const options = { prefix, tag: commit };
   for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
     await crossplane(['xpkg', 'push', '-f', image.archive, `${image.name}:${image.tag}`]);
   }
   return {
-    folder,
+    directory,
     runtime: `${prefix}/${runtimeName}:${commit}`,
     functionPackage: `${prefix}/${functionName}:${commit}`,
   };
 }
 
 /** @returns the Helm arguments that select the previous release's chart and images */
-export async function publishReleaseBefore(): Promise<string[]> {
-  const { folder, runtime, functionPackage } = await publishRelease(RELEASE_BEFORE);
-  return [join(folder, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
+export async function publishPreviousRelease(): Promise<string[]> {
+  const { directory, runtime, functionPackage } = await publishRelease(RELEASE_BEFORE);
+  return [join(directory, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
 }
 
 /** Installs the first release with `kubectl apply` and waits until the API server accepts EtcdClusters. */
 export async function installFirstRelease(cluster: Cluster): Promise<void> {
-  const { folder, runtime, functionPackage } = await publishRelease(FIRST_RELEASE);
-  const input = (await cluster.kubectl(['kustomize', join(folder, 'deploy')]))
+  const { directory, runtime, functionPackage } = await publishRelease(FIRST_RELEASE);
+  const input = (await cluster.kubectl(['kustomize', join(directory, 'deploy')]))
     .replace(new RegExp(`\\S+/${runtimeName}:v\\S+`, 'g'), runtime)
     .replace(new RegExp(`\\S+/${functionName}:v\\S+`, 'g'), functionPackage);
   await cluster.kubectl(['apply', '--server-side', '-f', '-'], { input });
-  await cluster.kubectl(['wait', 'xrd', '--all', '--for=condition=Established', '--timeout=5m'], patience);
+  await cluster.kubectl(['wait', 'xrd', '--all', '--for=condition=Established', '--timeout=5m'], timeout);
 }
 
 export const helm = (cluster: Cluster, ...args: string[]): Promise<string> =>
-  cluster.helm([...args, '--namespace', systemNamespace, '--wait', '--timeout=9m'], patience);
+  cluster.helm([...args, '--namespace', systemNamespace, '--wait', '--timeout=9m'], timeout);
 
 export const installChart = (cluster: Cluster, chart: readonly string[]): Promise<string> =>
   helm(

@@ -1,20 +1,20 @@
 /** Causes the problem behind each alert where possible, runs the commands of its runbook, and prints their output. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { bucketIn } from '../e2e/bucket.ts';
-import { clusterIn, condition, etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
+import { ensureBucket } from '../e2e/bucket.ts';
+import { createDocsRunner, readShellBlocks } from '../e2e/docs-runner.ts';
+import { condition, etcdCluster, getCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
-import { connected, inNamespace, type Place } from '../e2e/place.ts';
-import { readerIn, stepsOf } from '../e2e/reader.ts';
+import { connected, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the local cluster';
-const patience = { deadlineMs: 300_000 };
+const timeout = { deadlineMs: 300_000 };
 const names = { SCHEDULE: 'demo', MEMBER: 'demo-1' };
 
-const onCall = async (place: Place, t: TestContext) => {
-  const reader = await readerIn(place);
+const openRunbookSession = async (ns: TestNamespace, t: TestContext) => {
+  const reader = await createDocsRunner(ns);
   t.after(() => reader[Symbol.asyncDispose]());
   const run = async (script: string, more = {}): Promise<string> => {
     const printed = await reader.run(script, { names: { ...names, ...more } });
@@ -25,32 +25,32 @@ const onCall = async (place: Place, t: TestContext) => {
     reader,
     run,
     follow: async (runbook: string, heading: string, more = {}) =>
-      run((await stepsOf(`runbooks/${runbook}.md`, heading)).join(''), more),
+      run((await readShellBlocks(`runbooks/${runbook}.md`, heading)).join(''), more),
     until: (type: string, wanted: Parameters<typeof condition>[2]) =>
-      condition(() => clusterIn(place, 'demo'), type, wanted, patience),
+      condition(() => getCluster(ns, 'demo'), type, wanted, timeout),
   };
 };
 
 test(
   'a cluster that cannot start, and then cannot store its snapshots',
   { skip },
-  inNamespace('unfinished', async (place, t) => {
-    const { follow, until } = await onCall(place, t);
-    await place.apply(etcdCluster('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
+  inNamespace('unfinished', async (ns, t) => {
+    const { follow, until } = await openRunbookSession(ns, t);
+    await ns.apply(etcdCluster('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
     await eventually(
       'the cause is known',
-      async () => assert.match(JSON.stringify((await clusterIn(place, 'demo')).status), /node affinity/),
-      patience,
+      async () => assert.match(JSON.stringify((await getCluster(ns, 'demo')).status), /node affinity/),
+      timeout,
     );
-    assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${place.namespace} +demo`));
+    assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${ns.namespace} +demo`));
     assert.match(await follow('change-stuck', 'Diagnosis'), /node affinity/);
 
-    const bucket = await bucketIn(cluster, 'e2e-runbooks');
+    const bucket = await ensureBucket(cluster, 'e2e-runbooks');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await place.apply(bucket.secret('s3', 'wrong'), etcdCluster('demo', { replicas: 1, backup }));
+    await ns.apply(bucket.secret('s3', 'wrong'), etcdCluster('demo', { replicas: 1, backup }));
     await until('BackupHealthy', { reason: 'BackupFailed' });
     assert.match(await follow('backup-unhealthy', 'Diagnosis'), /StoreAccessDenied/);
-    await place.apply(bucket.secret('s3'));
+    await ns.apply(bucket.secret('s3'));
     assert.match(await follow('backup-unhealthy', 'Remedy'), /is complete/);
   }),
 );
@@ -58,22 +58,22 @@ test(
 for (const remedy of ['Writes are refused', 'Raise the quota']) {
   test(
     `a full database accepts writes again after "${remedy}"`,
-    inNamespace('filling', async (place, t) => {
-      const { reader, follow, until } = await onCall(place, t);
+    inNamespace('filling', async (ns, t) => {
+      const { reader, follow, until } = await openRunbookSession(ns, t);
       const put = (key: string) =>
         reader.run(`printf %1200000s | kubectl etcd ctl demo --write -- put /some/prefix/${key}`);
-      await place.apply(etcdCluster('demo', { replicas: 1 }));
-      await ready(place, 'demo', patience);
+      await ns.apply(etcdCluster('demo', { replicas: 1 }));
+      await ready(ns, 'demo', timeout);
       for (const key of 'abcd') await put(key);
       assert.match(await follow('database-full', 'Diagnosis'), /"DBSizeInUse" : \d{7}/);
       await follow('database-full', 'Defragment');
       // With a quota below the size of the data, defragmenting cannot free enough space.
-      await place.apply(etcdCluster('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
-      await eventually('writes are rejected', () => assert.rejects(put('e'), /database space exceeded/), patience);
+      await ns.apply(etcdCluster('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
+      await eventually('writes are rejected', () => assert.rejects(put('e'), /database space exceeded/), timeout);
       await until('Stalled', { reason: 'SpaceExhausted' });
       assert.match(await follow('README', 'Diagnose a cluster'), /quotaBackendBytes/);
       await follow('database-full', remedy);
-      await eventually('writes are accepted', () => put('f'), { ...patience, everyMs: 3_000 });
+      await eventually('writes are accepted', () => put('f'), { ...timeout, everyMs: 3_000 });
     }),
   );
 }
@@ -81,28 +81,28 @@ for (const remedy of ['Writes are refused', 'Raise the quota']) {
 test(
   'moving a member, and recovering from quorum loss',
   { skip },
-  inNamespace('members', async (place, t) => {
-    const { reader, run, follow, until } = await onCall(place, t);
-    await place.apply(etcdCluster('demo'));
-    await ready(place, 'demo', patience);
+  inNamespace('members', async (ns, t) => {
+    const { reader, run, follow, until } = await openRunbookSession(ns, t);
+    await ns.apply(etcdCluster('demo'));
+    await ready(ns, 'demo', timeout);
     await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
     assert.match(await follow('slow-disk', 'Diagnose leader changes'), /became leader/);
-    const { metadata, spec } = await podOf(place, 'demo-1');
+    const { metadata, spec } = await podOf(ns, 'demo-1');
     const node = spec?.nodeName ?? assert.fail('the Pod has no node');
     t.after(() => cluster.kubectl(['uncordon', node]));
     await follow('slow-disk', 'Move a member off a slow disk', { POD: metadata.name, NODE: node });
-    assert.notEqual((await podOf(place, 'demo-1')).spec?.nodeName, node);
-    await ready(place, 'demo', patience);
+    assert.notEqual((await podOf(ns, 'demo-1')).spec?.nodeName, node);
+    await ready(ns, 'demo', timeout);
     await follow('README', 'Diagnose a cluster');
     assert.match(await follow('README', 'Replace a member'), /demo-1 was replaced/);
-    await ready(place, 'demo', patience);
+    await ready(ns, 'demo', timeout);
 
-    const lost = await Promise.all(['demo-0', 'demo-1'].map((member) => podOf(place, member)));
-    await place.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
+    const lost = await Promise.all(['demo-0', 'demo-1'].map((member) => podOf(ns, member)));
+    await ns.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
     await until('Available', { reason: 'QuorumLost' });
     await follow('quorum-loss', 'Diagnosis');
     // The first block needs etcdctl and a port-forward on the reader's machine.
-    const [, recover = ''] = await stepsOf('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
+    const [, recover = ''] = await readShellBlocks('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
     assert.match(await run(recover), /demo has quorum/);
     assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);
   }),
@@ -111,11 +111,11 @@ test(
 test(
   'the certificate and operator runbooks on a healthy installation',
   { skip },
-  inNamespace('well', async (place, t) => {
-    const { follow } = await onCall(place, t);
-    await place.apply(...issuers('clients'), ...issuers('members'));
-    await place.apply(etcdCluster('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
-    await ready(place, 'demo', patience);
+  inNamespace('well', async (ns, t) => {
+    const { follow } = await openRunbookSession(ns, t);
+    await ns.apply(...issuers('clients'), ...issuers('members'));
+    await ns.apply(etcdCluster('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
+    await ready(ns, 'demo', timeout);
     assert.match(await follow('certificate-expiring', 'Diagnosis'), /Certificate is up to date/);
     assert.match(await follow('operator-down', 'The operator is not running'), /^\[pod\/etcd-operator-runtime/m);
     await follow('operator-down', 'Reconciles are failing');

@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
 import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { barriers, isTooWide, openIn, startBrowser } from '../contract/browser.ts';
+import { axeViolations, isTooWide, openPage, startBrowser } from '../contract/browser.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { freePorts } from '../free-ports.ts';
 
@@ -51,7 +51,7 @@ const screens: Readonly<Record<string, BrowserContextOptions>> = {
 
 for (const [screen, options] of Object.entries(screens)) {
   test(`${screen}: pages fit the screen, pass the accessibility checks, and make no third-party requests`, async () => {
-    const { page, wrong } = await openIn(browser, address, { ...options, reducedMotion: 'reduce' });
+    const { page, problems: wrong } = await openPage(browser, address, { ...options, reducedMotion: 'reduce' });
     const found: string[] = [];
     for (const path of [
       'index.html',
@@ -63,7 +63,7 @@ for (const [screen, options] of Object.entries(screens)) {
       await page.goto(address + path, { waitUntil: 'networkidle' });
       await page.screenshot({ path: join(root, `build/site-pictures/${screen}-${/^\w+/.exec(path)}.png`) });
       assert.equal(await isTooWide(page), false, path);
-      found.push(...(await barriers(page)));
+      found.push(...(await axeViolations(page)));
     }
     assert.deepEqual([...new Set(found), ...wrong], []);
     await page.close();
@@ -71,17 +71,17 @@ for (const [screen, options] of Object.entries(screens)) {
 }
 
 test('search ranks the relevant page first and makes no third-party requests', async () => {
-  const { page, wrong } = await openIn(browser, address, {});
+  const { page, problems: wrong } = await openPage(browser, address, {});
   await page.waitForLoadState('networkidle');
   await page.getByRole('button', { name: 'Search' }).click();
   const first = page.locator('a.result').first();
-  for (const [question, answer] of [
+  for (const [query, response] of [
     ['node failure', /node-failure/],
     ['database space exceeded', /database-full/],
     ['EtcdDiskSlow', /alerts.html#etcddiskslow/],
   ] as const) {
-    await page.locator('#localsearch-input').fill(question);
-    await eventually(question, async () => assert.match((await first.getAttribute('href')) ?? '', answer));
+    await page.locator('#localsearch-input').fill(query);
+    await eventually(query, async () => assert.match((await first.getAttribute('href')) ?? '', response));
   }
   await page.screenshot({ path: join(root, 'build/site-pictures/search.png') });
   assert.deepEqual(wrong, []);

@@ -7,47 +7,62 @@ import { describe, type TestContext, test } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { secondsSince } from '../../scripts/lib/progress.ts';
-import { bucketIn } from '../e2e/bucket.ts';
-import { clusterIn, condition, etcdCluster, OLDER_VERSION, openPods, podsOf, ready } from '../e2e/etcd-cluster.ts';
+import { ensureBucket } from '../e2e/bucket.ts';
+import {
+  condition,
+  etcdCluster,
+  getCluster,
+  OLDER_VERSION,
+  podsOf,
+  ready,
+  readyEndpointPods,
+} from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { letGo } from '../e2e/foreign-members.ts';
-import { allKinds, inNamespace, type Place } from '../e2e/place.ts';
-import { claimOfGoOperator, edit, foundID, leadToNewMembers, oldMembersLeft, PATIENCE } from '../e2e/takeover.ts';
-import { type Application, application, isBusy } from './takeover/application.ts';
-import { machines } from './takeover/machines.ts';
-import { AS_ROOT, aenixCluster, applySecrets, bitnamiCluster, HEADLESS, SHORT_LOG } from './takeover/shapes.ts';
+import { removeFinalizers } from '../e2e/foreign-members.ts';
+import { allKinds, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import {
+  applyCozystackCluster,
+  discoveredClusterID,
+  edit,
+  routeToNewMembers,
+  TAKEOVER_WAIT,
+  waitForOldMembers,
+} from '../e2e/takeover.ts';
+import { type Application, isBusy, startApplication } from './takeover/application.ts';
+import { startExternalMembers } from './takeover/external-members.ts';
+import { AS_ROOT, aenixCluster, applySecrets, bitnamiCluster, HEADLESS, SHORT_LOG } from './takeover/old-clusters.ts';
 
 const storage = { size: '4Gi' };
 
-const checkPeersAgain = async (place: Place): Promise<void> => {
-  for (const { metadata } of await podsOf(place, 'prod'))
+const assertPeersVerified = async (ns: TestNamespace): Promise<void> => {
+  for (const { metadata } of await podsOf(ns, 'prod'))
     assert.equal(metadata.annotations?.[ANNOTATIONS.unchecked], undefined);
 };
 
 const takeOver = async (
-  place: Place,
+  ns: TestNamespace,
   t: TestContext,
   app: Application,
   moveClients?: () => Promise<unknown>,
 ): Promise<void> => {
-  const clusterID = await foundID(place, 'prod');
-  let began = performance.now();
-  const tell = (what: string): void => {
-    t.diagnostic(`${what} after ${secondsSince(began)}; longest gap so far ${app.sofar().longestGapMs} ms`);
-    began = performance.now();
+  const clusterID = await discoveredClusterID(ns, 'prod');
+  let startedAt = performance.now();
+  const logPhase = (what: string): void => {
+    t.diagnostic(`${what} after ${secondsSince(startedAt)}; longest gap so far ${app.sofar().longestGapMs} ms`);
+    startedAt = performance.now();
   };
-  tell('the checks passed');
-  await edit(place, 'prod', { clusterID, keepOldMembers: true });
-  await condition(() => clusterIn(place, 'prod'), 'Ready', { status: 'True' }, PATIENCE);
-  tell('new members have joined');
+  logPhase('the checks passed');
+  await edit(ns, 'prod', { clusterID, keepOldMembers: true });
+  await condition(() => getCluster(ns, 'prod'), 'Ready', { status: 'True' }, TAKEOVER_WAIT);
+  logPhase('new members have joined');
   await moveClients?.();
-  await edit(place, 'prod', { keepOldMembers: null });
-  await oldMembersLeft(place, 'prod', 0);
-  tell('old members have been removed');
-  await place.kubectl(['delete', 'statefulset', 'mydb', '--ignore-not-found']);
-  await eventually('all members verify their peers', () => checkPeersAgain(place), PATIENCE);
-  await ready(place, 'prod', PATIENCE);
-  tell('the cluster is ready');
+  await edit(ns, 'prod', { keepOldMembers: null });
+  await waitForOldMembers(ns, 'prod', 0);
+  logPhase('old members have been removed');
+  await ns.kubectl(['delete', 'statefulset', 'mydb', '--ignore-not-found']);
+  await eventually('all members verify their peers', () => assertPeersVerified(ns), TAKEOVER_WAIT);
+  await ready(ns, 'prod', TAKEOVER_WAIT);
+  logPhase('the cluster is ready');
   const { failed, longestGapMs } = await app.verify(t, { clusterID, members: /^prod-\d-/ });
   const skip = isBusy && 'the machine is too busy for reliable timings';
   await t.test('at most one write fails, and the longest gap is under a second', { skip }, () => {
@@ -56,9 +71,9 @@ const takeOver = async (
 };
 
 /** Keeps the DNS names of the old Pods working, as described in docs/guides/migration.md. */
-const keepNamesOfPods = async (place: Place): Promise<void> => {
-  const address = (await place.get(allKinds.services, 'prod-client'))?.spec?.clusterIP;
-  await place.apply({
+const keepOldPodNames = async (ns: TestNamespace): Promise<void> => {
+  const address = (await ns.get(allKinds.services, 'prod-client'))?.spec?.clusterIP;
+  await ns.apply({
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
     metadata: { name: 'mydb-names', labels: { 'kubernetes.io/service-name': HEADLESS } },
@@ -66,82 +81,82 @@ const keepNamesOfPods = async (place: Place): Promise<void> => {
     ports: [{ port: 2379 }],
     endpoints: [0, 1, 2].map((i) => ({ hostname: `mydb-${i}`, addresses: [address] })),
   } as KubeObject);
-  const pod = (await podsOf(place, 'prod'))[0]?.metadata.name ?? '';
+  const pod = (await podsOf(ns, 'prod'))[0]?.metadata.name ?? '';
   const files = [
     `--cacert=/etc/etcd/peer-ca.crt`,
     '--cert=/etc/etcd/tls/peer/tls.crt',
     '--key=/etc/etcd/tls/peer/tls.key',
   ];
   for (const i of [0, 1, 2]) {
-    const url = `https://mydb-${i}.${HEADLESS}.${place.namespace}.svc.cluster.local:2379`;
+    const url = `https://mydb-${i}.${HEADLESS}.${ns.namespace}.svc.cluster.local:2379`;
     const get = ['etcdctl', `--endpoints=${url}`, ...files, '--user=root:secret', 'get', 'fill/0', '--keys-only'];
-    assert.match(await eventually(`${url} responds`, () => place.kubectl(['exec', pod, '--', ...get])), /fill/);
+    assert.match(await eventually(`${url} responds`, () => ns.kubectl(['exec', pod, '--', ...get])), /fill/);
   }
 };
 
 describe('a cluster is taken over', () => {
   test(
     'from cozystack/etcd-operator',
-    inNamespace('from-go', async (place, t) => {
-      const names = await claimOfGoOperator(place, etcdCluster('prod', { storage }));
+    inNamespace('from-go', async (ns, t) => {
+      const names = await applyCozystackCluster(ns, etcdCluster('prod', { storage }));
       try {
-        await using app = await application(place, 'prod', undefined);
-        await place.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
-        await edit(place, 'prod', {});
-        await takeOver(place, t, app);
+        await using app = await startApplication(ns, 'prod', undefined);
+        await ns.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
+        await edit(ns, 'prod', {});
+        await takeOver(ns, t, app);
       } finally {
-        await letGo(place, names);
+        await removeFinalizers(ns, names);
       }
     }),
   );
 
   test(
     'from etcd.aenix.io, with auto-TLS and certificate authentication for root',
-    inNamespace('from-aenix', async (place, t) => {
-      const spec = await aenixCluster(place);
-      await using app = await application(place, 'mydb', AS_ROOT);
-      await place.apply(etcdCluster('prod', { ...spec, storage }));
-      await takeOver(place, t, app, () => leadToNewMembers(place, 'mydb-client'));
-      assert.equal((await clusterIn(place, 'prod')).status?.authEnabled, true);
+    inNamespace('from-aenix', async (ns, t) => {
+      const spec = await aenixCluster(ns);
+      await using app = await startApplication(ns, 'mydb', AS_ROOT);
+      await ns.apply(etcdCluster('prod', { ...spec, storage }));
+      await takeOver(ns, t, app, () => routeToNewMembers(ns, 'mydb-client'));
+      assert.equal((await getCluster(ns, 'prod')).status?.authEnabled, true);
     }),
   );
 
   test(
     'from a Bitnami-style StatefulSet, taking a snapshot first and keeping the DNS names of its Pods',
-    inNamespace('from-bitnami', async (place, t) => {
-      const spec = await bitnamiCluster(place);
-      const bucket = await bucketIn(place.cluster, place.namespace);
-      await using app = await application(place, 'mydb', AS_ROOT);
+    inNamespace('from-bitnami', async (ns, t) => {
+      const spec = await bitnamiCluster(ns);
+      const bucket = await ensureBucket(ns.cluster, ns.namespace);
+      await using app = await startApplication(ns, 'mydb', AS_ROOT);
       const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-      await place.apply(bucket.secret('s3'), etcdCluster('prod', { ...spec, storage, backup }));
-      await takeOver(place, t, app, () => leadToNewMembers(place, 'mydb-client'));
-      const first = (await place.list(allKinds.etcdsnapshots)).find(({ metadata }) =>
+      await ns.apply(bucket.secret('s3'), etcdCluster('prod', { ...spec, storage, backup }));
+      await takeOver(ns, t, app, () => routeToNewMembers(ns, 'mydb-client'));
+      const first = (await ns.list(allKinds.etcdsnapshots)).find(({ metadata }) =>
         metadata.name.startsWith('prod-takeover-'),
       );
       assert.equal(first?.status?.etcdVersion, OLDER_VERSION, 'the snapshot was taken from an old member');
-      await keepNamesOfPods(place);
+      await keepOldPodNames(ns);
     }),
   );
 
   test(
     'from three processes outside of Kubernetes',
-    inNamespace('from-outside', async (place, t) => {
-      await applySecrets(place);
-      await using _ = await machines(place, OLDER_VERSION, 3, SHORT_LOG);
-      await using app = await application(place, 'mydb', AS_ROOT);
-      await place.apply(
+    inNamespace('from-outside', async (ns, t) => {
+      await applySecrets(ns);
+      await using _ = await startExternalMembers(ns, OLDER_VERSION, 3, SHORT_LOG);
+      await using app = await startApplication(ns, 'mydb', AS_ROOT);
+      await ns.apply(
         etcdCluster('prod', {
           storage,
           tls: { client: { serverSecretRef: { name: 'server' } } },
           takeover: { service: 'mydb' },
         }),
       );
-      await takeOver(place, t, app, async () => {
-        await leadToNewMembers(place, 'mydb-client');
+      await takeOver(ns, t, app, async () => {
+        await routeToNewMembers(ns, 'mydb-client');
         await eventually('the Service routes to the new members', async () =>
-          assert.equal((await openPods(place, 'mydb')).filter((name) => name.startsWith('prod-')).length, 3),
+          assert.equal((await readyEndpointPods(ns, 'mydb')).filter((name) => name.startsWith('prod-')).length, 3),
         );
-        await place.kubectl(['delete', 'endpointslice', 'mydb-client']);
+        await ns.kubectl(['delete', 'endpointslice', 'mydb-client']);
       });
     }),
   );

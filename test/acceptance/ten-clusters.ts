@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import { type Bucket, bucketIn } from '../e2e/bucket.ts';
+import { type Bucket, ensureBucket } from '../e2e/bucket.ts';
 import { put } from '../e2e/client.ts';
-import { clusterIn, etcdCluster, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
+import { etcdCluster, getCluster, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { reachable } from '../e2e/identity.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
-import { authority, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
-import { allKinds, type Place } from '../e2e/place.ts';
-import { patience } from './releases.ts';
+import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
+import { createCa, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
+import { timeout } from './releases.ts';
 
 const issuer = { name: 'clients' };
 // etcd uses the certificate's common name as the user, so the writer needs no password.
@@ -27,7 +27,7 @@ const password = {
 const networkPolicy = { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] };
 
 /** Most have a single member because they all share one machine. */
-const claims = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
+const clusterManifests = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
   etcdCluster('plain'),
   etcdCluster('in-memory', { storage: inMemory }),
   etcdCluster('mutual-tls', { tls: issuedBy('clients', 'peers') }),
@@ -48,7 +48,7 @@ const claims = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] 
   }),
 ];
 
-async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise<EtcdCluster> {
+async function restoredClusterManifest(ns: TestNamespace, { location, keyOf }: Bucket): Promise<EtcdCluster> {
   const snapshot: EtcdSnapshot = {
     apiVersion: API_VERSION,
     kind: 'EtcdSnapshot',
@@ -56,41 +56,37 @@ async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise
     spec: { clusterRef: { name: 'plain' }, destination: { s3: location } },
   };
   // The first release cannot restore the snapshot of a cluster that was never written to.
-  const [member] = reachable(await podsOf(place, 'plain'));
+  const [member] = reachable(await podsOf(ns, 'plain'));
   assert.ok(member);
-  await put(place, member, 'first', 'key');
-  await place.apply(snapshot);
+  await put(ns, member, 'first', 'key');
+  await ns.apply(snapshot);
   const stored = async (): Promise<string> => {
-    const status = (await place.get(allKinds.etcdsnapshots, 'source'))?.status;
+    const status = (await ns.get(allKinds.etcdsnapshots, 'source'))?.status;
     return status?.phase === 'Complete' ? keyOf(status.artifact?.uri) : notYet(JSON.stringify(status));
   };
-  const key = await eventually('the snapshot is complete', stored, patience);
+  const key = await eventually('the snapshot is complete', stored, timeout);
   return etcdCluster('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
 }
 
 /** Creates the clusters and returns their names once all are ready. The first release has no `spec.networkPolicy`. */
-export async function tenClusters(place: Place, { hasNetworkPolicy = true } = {}): Promise<string[]> {
-  const bucket = await bucketIn(place.cluster, 'upgrade');
-  const ca = authority('own');
-  const own = tlsSecret(
-    'own',
-    serverIdentity(ca, { cluster: 'own-secrets', namespace: place.namespace }),
-    ca.certificate,
-  );
-  await place.apply(
+export async function createTenClusters(ns: TestNamespace, { hasNetworkPolicy = true } = {}): Promise<string[]> {
+  const bucket = await ensureBucket(ns.cluster, 'upgrade');
+  const ca = createCa('own');
+  const own = tlsSecret('own', serverIdentity(ca, { cluster: 'own-secrets', namespace: ns.namespace }), ca.certificate);
+  await ns.apply(
     bucket.secret('s3'),
     own,
     password,
     ...issuers('clients'),
     ...issuers('peers'),
-    ...claims(bucket, hasNetworkPolicy),
+    ...clusterManifests(bucket, hasNetworkPolicy),
   );
-  await ready(place, 'plain', patience);
-  await place.apply(await restoredClaim(place, bucket));
-  const names = (await place.list(allKinds.etcdclusters)).map(({ metadata }) => metadata.name);
-  for (const name of names) await ready(place, name, patience);
-  const asks = async (): Promise<boolean> =>
-    (await clusterIn(place, 'passwords')).status?.authEnabled || notYet('it is still disabled');
-  await eventually('authentication is enabled', asks, patience);
+  await ready(ns, 'plain', timeout);
+  await ns.apply(await restoredClusterManifest(ns, bucket));
+  const names = (await ns.list(allKinds.etcdclusters)).map(({ metadata }) => metadata.name);
+  for (const name of names) await ready(ns, name, timeout);
+  const isAuthEnabled = async (): Promise<boolean> =>
+    (await getCluster(ns, 'passwords')).status?.authEnabled || notYet('it is still disabled');
+  await eventually('authentication is enabled', isAuthEnabled, timeout);
   return names;
 }

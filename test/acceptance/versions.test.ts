@@ -12,9 +12,9 @@ import {
   DEFINITION,
   defineCrossplane,
   deployCrossplane,
+  expectFailure,
   helmOfVersion,
   INSTALL,
-  refusal,
 } from '../chart/helm.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { definitions } from '../schema/definitions.ts';
@@ -43,7 +43,7 @@ test('Helm 3.17 can install and upgrade, but the chart fails if it would leave t
   const helm = await helmOfVersion('3.17.3');
   const install = (): Promise<string> => helm(...INSTALL, ...connectionFlags(server));
   await applyOlderXrd(server);
-  assert.match(await refusal(install()), /would not update the definitions .*: use Helm 3\.18\.5 or later/);
+  assert.match(await expectFailure(install()), /would not update the definitions .*: use Helm 3\.18\.5 or later/);
   await server.kubectl('delete', `xrd/${DEFINITION}`);
   assert.match(await install(), /^REVISION: 1$/m);
   assert.match(await install(), /^REVISION: 2$/m);

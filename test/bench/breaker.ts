@@ -4,50 +4,50 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { watchBreaker } from '../e2e/api-usage.ts';
 import { edit, etcdCluster, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
-import type { Place } from '../e2e/place.ts';
-import { watchBreaker } from '../e2e/traffic.ts';
+import type { TestNamespace } from '../e2e/namespace.ts';
 import { inPlace, median } from './cluster.ts';
 import type { Measurement } from './function.ts';
 
 type Spec = Partial<EtcdClusterSpec>;
 
-const patience = { deadlineMs: 180_000 };
+const timeout = { deadlineMs: 180_000 };
 /** The last writes of a change happen after the EtcdCluster is Ready. */
 const LAST_WRITES_MS = 7_000;
 const CHANGES = 10;
 const EVERY_MS = 30_000;
 
-const tokensOf = async (place: Place, change: () => Promise<unknown>): Promise<number> => {
-  await using breaker = await watchBreaker(place);
+const measureTokens = async (ns: TestNamespace, change: () => Promise<unknown>): Promise<number> => {
+  await using breaker = await watchBreaker(ns);
   await change();
-  await ready(place, 'bench', patience);
+  await ready(ns, 'bench', timeout);
   await pause(LAST_WRITES_MS);
   return breaker.tokens();
 };
 
-const creation = (spec: Spec): Promise<number> =>
-  inPlace((place) => tokensOf(place, () => place.apply(etcdCluster('bench', spec))));
+const measureCreation = (spec: Spec): Promise<number> =>
+  inPlace((ns) => measureTokens(ns, () => ns.apply(etcdCluster('bench', spec))));
 
 /** Uses a new cluster per change, because consecutive changes could open the breaker, which would hide writes. */
 const change = (from: Spec, to: Spec): Promise<number> =>
-  inPlace(async (place) => {
-    await tokensOf(place, () => place.apply(etcdCluster('bench', from)));
-    return tokensOf(place, () => edit(place, 'bench', to));
+  inPlace(async (ns) => {
+    await measureTokens(ns, () => ns.apply(etcdCluster('bench', from)));
+    return measureTokens(ns, () => edit(ns, 'bench', to));
   });
 
 const tokens = (what: string, value: number): Measurement => ({ what, value, unit: 'tokens' });
 
-const changesOfSize = async (place: Place): Promise<Measurement[]> => {
-  await using breaker = await watchBreaker(place);
-  const created = await tokensOf(place, () => place.apply(etcdCluster('bench')));
+const measureResizes = async (ns: TestNamespace): Promise<Measurement[]> => {
+  await using breaker = await watchBreaker(ns);
+  const created = await measureTokens(ns, () => ns.apply(etcdCluster('bench')));
   // The budget refills at one token per second.
   await pause(created * 1_000);
   const grown: number[] = [];
   const shrunk: number[] = [];
-  for (let made = 0; made < CHANGES; made++) {
-    const [replicas, costs] = made % 2 === 0 ? [5, grown] : [3, shrunk];
-    const [cost] = await Promise.all([tokensOf(place, () => edit(place, 'bench', { replicas })), pause(EVERY_MS)]);
+  for (let count = 0; count < CHANGES; count++) {
+    const [replicas, costs] = count % 2 === 0 ? [5, grown] : [3, shrunk];
+    const [cost] = await Promise.all([measureTokens(ns, () => edit(ns, 'bench', { replicas })), pause(EVERY_MS)]);
     costs.push(cost);
   }
   return [
@@ -60,8 +60,8 @@ const changesOfSize = async (place: Place): Promise<Measurement[]> => {
 };
 
 export const benchBreaker = async (): Promise<Measurement[]> => [
-  ...(await inPlace(changesOfSize)),
-  { ...tokens('new cluster of 9', await creation({ replicas: 9, storage: inMemory })), budget: 80 },
+  ...(await inPlace(measureResizes)),
+  { ...tokens('new cluster of 9', await measureCreation({ replicas: 9, storage: inMemory })), budget: 80 },
   tokens('label change, 3 members', await change({}, { additionalMetadata: { labels: { team: 'a' } } })),
   tokens('option change, 3 members', await change({}, { options: { snapshotCount: 20_000 } })),
   tokens('upgrade, 3 members', await change({ version: OLDER_VERSION }, { version: VERSION })),

@@ -35,16 +35,16 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   settled: onCluster(benchSettled),
 };
 
-const shown = (value: number): string => (Number.isInteger(value) ? String(value) : value.toFixed(2));
+const formatValue = (value: number): string => (Number.isInteger(value) ? String(value) : value.toFixed(2));
 
-const asked = process.argv.slice(2);
-const unknown = asked.filter((name) => !(name in benches));
+const requested = process.argv.slice(2);
+const unknown = requested.filter((name) => !(name in benches));
 if (unknown.length > 0) {
   console.error(`unknown benchmark ${unknown.join(', ')}; available: ${Object.keys(benches).join(', ')}`);
   process.exitCode = 1;
 } else {
   for (const [name, bench] of Object.entries(benches)) {
-    if (asked.length > 0 && !asked.includes(name)) continue;
+    if (requested.length > 0 && !requested.includes(name)) continue;
     console.log(`\n== ${name} (load average at start: ${(loadavg()[0] ?? 0).toFixed(1)})`);
     for (const { what, value, unit, budget, atLeast } of await bench()) {
       const verdict =
@@ -53,7 +53,7 @@ if (unknown.length > 0) {
           : atLeast !== undefined
             ? `  budget at least ${atLeast} ${unit}  ${value >= atLeast ? 'met' : 'MISSED'}`
             : '';
-      console.log(`${what.padEnd(58)}${`${shown(value)} ${unit}`.padStart(12)}${verdict}`);
+      console.log(`${what.padEnd(58)}${`${formatValue(value)} ${unit}`.padStart(12)}${verdict}`);
     }
   }
   // Open watches and connections would keep the process running.

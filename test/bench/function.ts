@@ -13,7 +13,7 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import { INPUT_API_VERSION } from '../../functions/composing/step-input.ts';
 import { REQUIRED } from '../../functions/policy/compose.ts';
-import { crossplaneAuthority, crossplaneClient, functionServer } from '../../functions/server/certificates.fixture.ts';
+import { crossplaneCA, crossplaneClient, functionServer } from '../../functions/server/certificates.fixture.ts';
 import { compose, type StepName, stepNames } from '../../functions/steps.ts';
 import { bundle, bundleEntry, programs, root } from '../../scripts/release/bundle.ts';
 
@@ -35,9 +35,9 @@ export const benchFunction = async (): Promise<Measurement[]> => {
   const scratch = await mkdtemp(join(tmpdir(), 'bench-function-'));
   try {
     const entry = join(await bundle(programs.function, scratch), bundleEntry);
-    const authority = crossplaneAuthority();
-    const server = functionServer(authority);
-    const files = { 'ca.crt': authority.certificate, 'tls.crt': server.certificate, 'tls.key': server.key };
+    const ca = crossplaneCA();
+    const server = functionServer(ca);
+    const files = { 'ca.crt': ca.certificate, 'tls.crt': server.certificate, 'tls.key': server.key };
     for (const [name, text] of Object.entries(files)) await writeFile(join(scratch, name), text);
 
     const starts: number[] = [];
@@ -50,28 +50,26 @@ export const benchFunction = async (): Promise<Measurement[]> => {
     const client = new Client(
       `localhost:${process.port}`,
       credentials.createSsl(
-        Buffer.from(authority.certificate),
-        ...(({ key, certificate }) => [Buffer.from(key), Buffer.from(certificate)] as const)(
-          crossplaneClient(authority),
-        ),
+        Buffer.from(ca.certificate),
+        ...(({ key, certificate }) => [Buffer.from(key), Buffer.from(certificate)] as const)(crossplaneClient(ca)),
       ),
       { 'grpc.max_receive_message_length': -1 },
     );
-    const idle = await memoryOf(process.pid);
-    const requests = settledRequests();
+    const idle = await readMemory(process.pid);
+    const requests = steadyStateRequests();
     const sizes = Object.fromEntries([...requests].map(([step, bytes]) => [step, bytes.length]));
     const times = new Map<StepName, number[]>(stepNames.map((step) => [step, []]));
-    let processorBefore = 0;
+    let cpuBefore = 0;
     // The first 200 calls warm up the JIT compiler and are not counted, since a function runs for weeks.
     for (let call = -200; call < CALLS; call++) {
-      if (call === 0) processorBefore = await processorMs(process.pid);
+      if (call === 0) cpuBefore = await readCpuMs(process.pid);
       for (const step of stepNames) {
         const started = performance.now();
         await callOnce(client, requests.get(step) ?? Buffer.alloc(0));
         if (call >= 0) times.get(step)?.push(performance.now() - started);
       }
     }
-    const processor = (await processorMs(process.pid)) - processorBefore;
+    const cpuTotal = (await readCpuMs(process.pid)) - cpuBefore;
     // Baseline: the same payload sent to an unknown method measures transport overhead and background load.
     const control: number[] = [];
     for (let call = 0; call < CALLS; call++) {
@@ -80,7 +78,7 @@ export const benchFunction = async (): Promise<Measurement[]> => {
       control.push(performance.now() - started);
     }
     client.close();
-    const after = await memoryOf(process.pid);
+    const after = await readMemory(process.pid);
     return [
       ...stepNames.flatMap((step): Measurement[] => [
         {
@@ -98,7 +96,7 @@ export const benchFunction = async (): Promise<Measurement[]> => {
       { what: 'same request to an unknown method, p50', value: quantile(control, 0.5), unit: 'ms' },
       { what: 'same request to an unknown method, p99', value: quantile(control, 0.99), unit: 'ms' },
       // Unlike the latencies above, this is independent of background load.
-      { what: 'CPU time per call, server side', value: processor / (CALLS * stepNames.length), unit: 'ms' },
+      { what: 'CPU time per call, server side', value: cpuTotal / (CALLS * stepNames.length), unit: 'ms' },
       { what: 'resident memory after startup', value: idle.resident, unit: 'MB', budget: 80 },
       {
         what: `resident memory after ${CALLS * stepNames.length} back-to-back calls`,
@@ -115,7 +113,7 @@ export const benchFunction = async (): Promise<Measurement[]> => {
 };
 
 /** The memory of a process in megabytes, or NaN on a system without /proc. */
-const memoryOf = async (pid: number): Promise<{ resident: number; own: number }> => {
+const readMemory = async (pid: number): Promise<{ resident: number; own: number }> => {
   const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
   const read = (name: string): number =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1] ?? Number.NaN) / 1024;
@@ -123,7 +121,7 @@ const memoryOf = async (pid: number): Promise<{ resident: number; own: number }>
 };
 
 /** The CPU time of a process in milliseconds. Linux reports it in hundredths of a second. */
-const processorMs = async (pid: number): Promise<number> => {
+const readCpuMs = async (pid: number): Promise<number> => {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) * 10;
@@ -179,7 +177,7 @@ const callOnce = (client: Client, request: Buffer, method = 'RunFunction'): Prom
       request,
       new Metadata(),
       { deadline: Date.now() + 10_000 },
-      (error, answer) => (error === null ? resolve(answer ?? Buffer.alloc(0)) : reject(error)),
+      (error, response) => (error === null ? resolve(response ?? Buffer.alloc(0)) : reject(error)),
     );
   });
 
@@ -224,7 +222,7 @@ const asStored = (object: Json, key: string, ordinal: number): Json => {
 };
 
 /** The encoded request for each step, as Crossplane sends it for a cluster in steady state. */
-const settledRequests = (): Map<StepName, Buffer> => {
+const steadyStateRequests = (): Map<StepName, Buffer> => {
   const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',

@@ -22,7 +22,7 @@ import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { definitions } from '../schema/definitions.ts';
 import type { Measurement } from './function.ts';
 
-const CLAIMS = 500;
+const CLUSTERS = 500;
 const POLICIES = 20;
 const CALLS = 1_000;
 const ADMISSIONS = 300;
@@ -91,14 +91,14 @@ export const benchPolicy = async (): Promise<Measurement[]> => [
 const benchCommand = async (): Promise<Measurement[]> => {
   const scratch = await mkdtemp(join(tmpdir(), 'bench-policy-'));
   try {
-    const write = async (folder: string, objects: readonly object[]): Promise<void> => {
-      await mkdir(join(scratch, folder));
+    const write = async (directory: string, objects: readonly object[]): Promise<void> => {
+      await mkdir(join(scratch, directory));
       for (const [index, object] of objects.entries())
-        await writeFile(join(scratch, folder, `${index}.yaml`), JSON.stringify(object));
+        await writeFile(join(scratch, directory, `${index}.yaml`), JSON.stringify(object));
     };
     await write(
       'claims',
-      numbers(CLAIMS).map((number) => etcdCluster(`demo-${number}`)),
+      numbers(CLUSTERS).map((number) => etcdCluster(`demo-${number}`)),
     );
     await write(
       'policies',
@@ -116,7 +116,7 @@ const benchCommand = async (): Promise<Measurement[]> => {
       if (code !== 0) throw new Error(`npm run policy exited with ${code}`);
       return (performance.now() - started) / 1_000;
     };
-    const files = `${CLAIMS} clusters, ${POLICIES} policies`;
+    const files = `${CLUSTERS} clusters, ${POLICIES} policies`;
     return [
       { what: `npm run policy, ${files}`, value: await run(), unit: 's' },
       { what: 'the same with --was', value: await run('--was', 'was'), unit: 's' },
@@ -132,7 +132,7 @@ const benchCommand = async (): Promise<Measurement[]> => {
  */
 const benchStep = (): Measurement[] => {
   const input = (kind: string) => ({ apiVersion: INPUT_API_VERSION, kind });
-  const processorMs = (count: number): number => {
+  const measureCpuMs = (count: number): number => {
     const policies = numbers(count).map((number) => policy(number));
     const steps = [input('Policy'), input('Members')];
     const named = { name: 'demo', namespace: 'default', namespaceLabels: {}, spec };
@@ -160,7 +160,7 @@ const benchStep = (): Measurement[] => {
     const { user, system } = process.cpuUsage(before);
     return (user + system) / 1_000 / CALLS;
   };
-  const [one, all] = [processorMs(1), processorMs(POLICIES)];
+  const [one, all] = [measureCpuMs(1), measureCpuMs(POLICIES)];
   return [
     { what: 'Policy step with 1 policy, CPU time', value: one, unit: 'ms' },
     { what: `Policy step with ${POLICIES} policies, CPU time`, value: all, unit: 'ms' },
@@ -186,28 +186,33 @@ const benchAdmission = async (): Promise<Measurement[]> => {
   ];
 };
 
-const ask = (server: ApiServer, object: object) =>
+const dryRunCreate = (server: ApiServer, object: object) =>
   server.request('POST', `/apis/${API_VERSION}/namespaces/default/etcdclusters?dryRun=All`, object, 'jane');
 
 /** Creates the policies and waits until the API server enforces the last one. It observes them in creation order. */
 const enforce = async (server: ApiServer, ...policies: readonly EtcdPolicy[]): Promise<void> => {
-  const mark = `mark-${policies.length}`;
-  const last = { ...policy(0), metadata: { name: mark }, spec: { mode: 'Enforce', limits: { tolerations: [mark] } } };
+  const marker = `mark-${policies.length}`;
+  const last = {
+    ...policy(0),
+    metadata: { name: marker },
+    spec: { mode: 'Enforce', limits: { tolerations: [marker] } },
+  };
   for (const each of [...policies, last]) {
     const { code, body } = await server.request('POST', `/apis/${API_VERSION}/etcdpolicies`, each);
     if (code !== 201) throw new Error(body.message);
   }
   const tolerant = { ...etcdCluster('probe'), spec: { ...spec, tolerations: [{ operator: 'Exists' }] } };
-  const isJudged = async (): Promise<boolean> => String((await ask(server, tolerant)).body.message).includes(mark);
+  const isEnforced = async (): Promise<boolean> =>
+    String((await dryRunCreate(server, tolerant)).body.message).includes(marker);
   const until = async (wanted: boolean): Promise<void> => {
     const deadline = performance.now() + 60_000;
-    while ((await isJudged()) !== wanted) {
+    while ((await isEnforced()) !== wanted) {
       if (performance.now() > deadline) throw new Error('the API server did not pick up the policies within a minute');
       await pause(50);
     }
   };
   await until(true);
-  await server.request('DELETE', `/apis/${API_VERSION}/etcdpolicies/${mark}`);
+  await server.request('DELETE', `/apis/${API_VERSION}/etcdpolicies/${marker}`);
   await until(false);
 };
 
@@ -215,7 +220,7 @@ const admissionMs = async (server: ApiServer): Promise<number> => {
   const times: number[] = [];
   for (let call = -50; call < ADMISSIONS; call++) {
     const started = performance.now();
-    const { code, body } = await ask(server, etcdCluster('demo'));
+    const { code, body } = await dryRunCreate(server, etcdCluster('demo'));
     if (code !== 201) throw new Error(body.message);
     if (call >= 0) times.push(performance.now() - started);
   }

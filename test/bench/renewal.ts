@@ -7,17 +7,17 @@ import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { certificateSecretName, LABELS, PORTS } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
 import { conditionOf, etcdCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
-import { follow } from '../e2e/history.ts';
+import { recordHistory } from '../e2e/history.ts';
 import { reachable } from '../e2e/identity.ts';
 import { issuers } from '../e2e/issuers.ts';
-import { allKinds, type Place } from '../e2e/place.ts';
+import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
 import {
-  heldIn,
-  type SecurelyWritten,
+  readClientTls,
   type SecureOptions,
+  type SecureWriteStats,
+  secretFingerprint,
   secureTraffic,
-  shownAt,
-  wayOf,
+  servedFingerprint,
 } from '../e2e/secure-traffic.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
@@ -28,21 +28,26 @@ const FRESH_EVERY_MS = 1_000;
 /**
  * How often the members' certificates are read. Kept infrequent because etcd logs every connection to the peer port.
  */
-const LOOK_AT_PEERS_EVERY_MS = 10_000;
+const PEER_CHECK_INTERVAL_MS = 10_000;
 
 const EVERY_MINUTE = { duration: '1h', renewBefore: '59m' } as const;
 
-type Plan = { readonly name: string; readonly words: string; readonly mutual: boolean; readonly renewed: boolean };
+type Plan = {
+  readonly name: string;
+  readonly description: string;
+  readonly mutual: boolean;
+  readonly renewed: boolean;
+};
 
 /** The last plan is a control without renewals. It runs concurrently, so it shows which failures the machine causes. */
 const PLANS: readonly Plan[] = [
-  { name: 'server', words: 'client and peer TLS', mutual: false, renewed: true },
-  { name: 'mutual', words: 'mutual client TLS, peer TLS', mutual: true, renewed: true },
-  { name: 'control', words: 'mutual client TLS, peer TLS, never renewed', mutual: true, renewed: false },
+  { name: 'server', description: 'client and peer TLS', mutual: false, renewed: true },
+  { name: 'mutual', description: 'mutual client TLS, peer TLS', mutual: true, renewed: true },
+  { name: 'control', description: 'mutual client TLS, peer TLS, never renewed', mutual: true, renewed: false },
 ];
 
 /** Long enough that a slow request on a busy machine does not count as a failure. */
-const PATIENCE_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 const tls = ({ mutual, renewed }: Plan): NonNullable<EtcdCluster['spec']['tls']> => ({
   client: {
@@ -56,112 +61,112 @@ const tls = ({ mutual, renewed }: Plan): NonNullable<EtcdCluster['spec']['tls']>
 });
 
 /** Collects the certificates that each member presents on each port. */
-const watchShown = async (
-  place: Place,
+const watchPresentedCertificates = async (
+  ns: TestNamespace,
   name: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> => {
   const shown = new Map<string, Set<string>>();
   while (!signal.aborted) {
-    for (const { name: pod, ip } of reachable(await podsOf(place, name))) {
+    for (const { name: pod, ip } of reachable(await podsOf(ns, name))) {
       for (const port of [PORTS.client, PORTS.peer]) {
         const key = `${pod}:${port}`;
         const observed = shown.get(key) ?? new Set();
         // Failed handshakes are counted by the clients, not here.
-        const certificate = await shownAt(ip, port).catch(() => undefined);
+        const certificate = await servedFingerprint(ip, port).catch(() => undefined);
         if (certificate !== undefined) shown.set(key, observed.add(certificate));
       }
     }
-    await pause(LOOK_AT_PEERS_EVERY_MS, undefined, { signal }).catch(() => undefined);
+    await pause(PEER_CHECK_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
   }
   return shown;
 };
 
-const refused = ({ triesFailed }: SecurelyWritten): number => triesFailed.TlsRefused ?? 0;
+const refused = ({ triesFailed }: SecureWriteStats): number => triesFailed.TlsRefused ?? 0;
 
-const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
+const soak = async (ns: TestNamespace, plan: Plan): Promise<Measurement[]> => {
   const { name } = plan;
   const restarts = async (): Promise<string> =>
     JSON.stringify(
-      (await podsOf(place, name))
+      (await podsOf(ns, name))
         .map(({ metadata, status }) => [metadata.uid, status?.containerStatuses?.[0]?.restartCount ?? 0])
         .toSorted(),
     );
   const before = await restarts();
   const held = new Map<string, Set<string>>();
-  await using _secrets = await follow(
-    place.kube,
+  await using _secrets = await recordHistory(
+    ns.kube,
     allKinds.secrets,
-    { ...place, labelSelector: `${LABELS.cluster}=${name},${LABELS.certificate}` },
+    { ...ns, labelSelector: `${LABELS.cluster}=${name},${LABELS.certificate}` },
     ({ object }) => {
-      const certificate = heldIn(object);
+      const certificate = secretFingerprint(object);
       const observed = held.get(object.metadata.name) ?? new Set();
       if (certificate !== undefined) held.set(object.metadata.name, observed.add(certificate));
     },
   );
-  const unwell = new Set<string>();
-  await using claims = await follow<EtcdCluster>(
-    place.kube,
+  const unhealthy = new Set<string>();
+  await using clusters = await recordHistory<EtcdCluster>(
+    ns.kube,
     allKinds.etcdclusters as Resource<EtcdCluster>,
-    place,
+    ns,
     ({ object }) => {
       if (object.metadata.name !== name) return;
-      for (const [type, status] of Object.entries(WELL)) {
+      for (const [type, status] of Object.entries(HEALTHY_CONDITIONS)) {
         const condition = conditionOf(object, type);
         if (condition !== undefined && condition.status !== status) {
-          unwell.add(`${type}=${condition.status} ${condition.reason}: ${condition.message ?? ''}`);
+          unhealthy.add(`${type}=${condition.status} ${condition.reason}: ${condition.message ?? ''}`);
         }
       }
     },
   );
   const client = plan.mutual ? certificateSecretName(name, 'consumer') : undefined;
-  const ways: SecureOptions['ways'] = async () => [await wayOf(place, name, client)];
+  const ways: SecureOptions['transports'] = async () => [await readClientTls(ns, name, client)];
   const kept = await ways();
   // The writer keeps its first certificate and its connections, like an application that only loads its certificate at
   // startup.
-  await using writer = await secureTraffic(place, name, {
-    ways: () => Promise.resolve(kept),
+  await using writer = await secureTraffic(ns, name, {
+    transports: () => Promise.resolve(kept),
     everyMs: WRITE_EVERY_MS,
     fresh: false,
     prefix: 'kept',
-    patienceMs: PATIENCE_MS,
+    timeoutMs: REQUEST_TIMEOUT_MS,
   });
-  await using fresh = await secureTraffic(place, name, {
-    ways,
+  await using fresh = await secureTraffic(ns, name, {
+    transports: ways,
     everyMs: FRESH_EVERY_MS,
     fresh: true,
     prefix: 'fresh',
-    patienceMs: PATIENCE_MS,
+    timeoutMs: REQUEST_TIMEOUT_MS,
   });
   const over = new AbortController();
-  const looking = watchShown(place, name, over.signal);
-  const writesBefore = claims.happenings.length;
+  const watching = watchPresentedCertificates(ns, name, over.signal);
+  const writesBefore = clusters.events.length;
   await pause(MINUTES * 60_000);
   over.abort();
-  const shown = await looking;
+  const shown = await watching;
   const [ofWriter, ofFresh] = [await writer.stop(), await fresh.stop()];
   const after = await restarts();
-  const conditions = [...unwell];
-  const written = claims.happenings.length - writesBefore;
+  const conditions = [...unhealthy];
+  const written = clusters.events.length - writesBefore;
   // A new member connects to every other member and vice versa, so a scale-up verifies that all peer certificates are
   // valid.
-  await place.kubectl(['scale', `etcdcluster/${name}`, '--replicas=4']);
-  await ready(place, name, { deadlineMs: 600_000 });
+  await ns.kubectl(['scale', `etcdcluster/${name}`, '--replicas=4']);
+  await ready(ns, name, { deadlineMs: 600_000 });
 
   const renewals = [...held].map(([secret, certificates]) => [secret, certificates.size - 1] as const);
   const least = (port: number): number =>
     Math.min(...[...shown].flatMap(([key, observed]) => (key.endsWith(`:${port}`) ? [observed.size] : [])));
-  const say = (line: string): void => {
-    process.stdout.write(`${plan.words}: ${line}\n`);
+  const print = (line: string): void => {
+    process.stdout.write(`${plan.description}: ${line}\n`);
   };
-  say(`renewed ${renewals.map(([secret, times]) => `${secret} ${times} ×`).join(', ')}`);
-  say(`fewest certificates presented by a member: ${least(PORTS.client)} to clients, ${least(PORTS.peer)} to peers`);
-  say(`${written} writes to the EtcdCluster; conditions: ${conditions.join('; ') || 'healthy throughout'}`);
+  print(`renewed ${renewals.map(([secret, times]) => `${secret} ${times} ×`).join(', ')}`);
+  print(`fewest certificates presented by a member: ${least(PORTS.client)} to clients, ${least(PORTS.peer)} to peers`);
+  print(`${written} writes to the EtcdCluster; conditions: ${conditions.join('; ') || 'healthy throughout'}`);
   for (const [who, { acknowledged, triesFailed, longestRequestMs, lastError }] of [
     ['writer', ofWriter],
     ['fresh clients', ofFresh],
   ] as const) {
-    say(
+    print(
       `${who}: ${acknowledged} requests, failed attempts: ${JSON.stringify(triesFailed)}, longest ${longestRequestMs} ms ${lastError ?? ''}`,
     );
   }
@@ -183,7 +188,7 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
   ];
 };
 
-const WELL = {
+const HEALTHY_CONDITIONS = {
   Available: 'True',
   CertificatesValid: 'True',
   Ready: 'True',
@@ -192,9 +197,9 @@ const WELL = {
 } as const;
 
 export const benchRenewal = (): Promise<Measurement[]> =>
-  inPlace(async (place) => {
-    await place.apply(...issuers('clients'), ...issuers('members'));
-    for (const plan of PLANS) await place.apply(etcdCluster(plan.name, { tls: tls(plan) }));
-    for (const { name } of PLANS) await ready(place, name, { deadlineMs: 600_000 });
-    return (await Promise.all(PLANS.map((plan) => soak(place, plan)))).flat();
+  inPlace(async (ns) => {
+    await ns.apply(...issuers('clients'), ...issuers('members'));
+    for (const plan of PLANS) await ns.apply(etcdCluster(plan.name, { tls: tls(plan) }));
+    for (const { name } of PLANS) await ready(ns, name, { deadlineMs: 600_000 });
+    return (await Promise.all(PLANS.map((plan) => soak(ns, plan)))).flat();
   });

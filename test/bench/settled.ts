@@ -1,19 +1,19 @@
 /** Measures the cost of many idle clusters. Each has a single member so that they fit on a small machine. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
+import { BREAKER_OPEN_MS, IDLE_SECONDS, SETTLED_SECONDS } from '../../functions/composing/cluster-state.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
 import { functionName, runtimeName } from '../../scripts/release/names.ts';
+import { resourceVersions } from '../e2e/api-usage.ts';
 import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
-import { allKinds, type Place } from '../e2e/place.ts';
-import { versionsIn } from '../e2e/traffic.ts';
+import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 
-const CLAIMS = Number(process.env.ETCD_OPERATOR_BENCH_CLAIMS ?? 100);
-const AT_ONCE = 10;
-const CLAIM_RECONCILES = /^controller_runtime_reconcile_total\{controller="composite\/etcdclusters\..*\} (\S+)$/gm;
+const CLUSTERS = Number(process.env.ETCD_OPERATOR_BENCH_CLAIMS ?? 100);
+const BATCH_SIZE = 10;
+const CLUSTER_RECONCILES = /^controller_runtime_reconcile_total\{controller="composite\/etcdclusters\..*\} (\S+)$/gm;
 
-const programs = [
+const components = [
   { what: 'the function', pods: new RegExp(`^${functionName}-`), budget: 0.5 },
   { what: 'Crossplane', pods: /^crossplane-(?!rbac)/, budget: 0.5 },
   { what: 'the controller', pods: new RegExp(`^${runtimeName}-`) },
@@ -22,7 +22,7 @@ const programs = [
 type Summary = { pods: { podRef: { name: string }; cpu?: { usageCoreNanoSeconds?: number } }[] };
 
 /** The cumulative CPU time of each Pod, as reported by the kubelets. */
-const processorSeconds = async ({ cluster, kube }: Place): Promise<Map<string, number>> => {
+const readCpuSeconds = async ({ cluster, kube }: TestNamespace): Promise<Map<string, number>> => {
   const seconds = new Map<string, number>();
   for (const { metadata } of (await kube.list(allKinds.nodes)).items) {
     const path = `/api/v1/nodes/${metadata.name}/proxy/stats/summary?only_cpu_and_memory=true`;
@@ -39,48 +39,48 @@ const sumOf = (seconds: ReadonlyMap<string, number>, pods: RegExp): number => {
 };
 
 /** The number of EtcdCluster reconciles so far, from Crossplane's metrics. */
-const computations = async ({ cluster }: Place): Promise<number> => {
+const countReconciles = async ({ cluster }: TestNamespace): Promise<number> => {
   const pods = ['get', 'pods', '--all-namespaces', '--selector=app=crossplane', '--output=json'];
   const { items } = JSON.parse(await cluster.kubectl(pods)) as { items: Stored<KubeObject>[] };
   const counts: number[] = [];
   for (const { metadata } of items) {
     const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}:8080/proxy/metrics`;
     const metrics = await cluster.kubectl(['get', '--raw', path]);
-    counts.push(...Array.from(metrics.matchAll(CLAIM_RECONCILES), ([, count]) => Number(count)));
+    counts.push(...Array.from(metrics.matchAll(CLUSTER_RECONCILES), ([, count]) => Number(count)));
   }
   if (counts.length === 0) throw new Error("Crossplane's metrics report no EtcdCluster reconciles");
   return counts.reduce((sum, count) => sum + count);
 };
 
-const reading = async (place: Place) => {
+const takeSample = async (ns: TestNamespace) => {
   const [versions, seconds, computed] = await Promise.all([
-    versionsIn(place),
-    processorSeconds(place),
-    computations(place),
+    resourceVersions(ns),
+    readCpuSeconds(ns),
+    countReconciles(ns),
   ]);
   return { versions, seconds, computed };
 };
 
-const bringUp = async (place: Place): Promise<void> => {
-  const all = Array.from({ length: CLAIMS }, (_, n) => `bench-${n}`);
-  for (let from = 0; from < CLAIMS; from += AT_ONCE) {
-    const names = all.slice(from, from + AT_ONCE);
-    await place.apply(...names.map((name) => etcdCluster(name, { replicas: 1 })));
-    for (const name of names) await ready(place, name, { deadlineMs: 300_000 });
+const createClusters = async (ns: TestNamespace): Promise<void> => {
+  const all = Array.from({ length: CLUSTERS }, (_, n) => `bench-${n}`);
+  for (let from = 0; from < CLUSTERS; from += BATCH_SIZE) {
+    const names = all.slice(from, from + BATCH_SIZE);
+    await ns.apply(...names.map((name) => etcdCluster(name, { replicas: 1 })));
+    for (const name of names) await ready(ns, name, { deadlineMs: 300_000 });
   }
 };
 
 export const benchSettled = (): Promise<Measurement[]> =>
-  inPlace(async (place) => {
-    await bringUp(place);
+  inPlace(async (ns) => {
+    await createClusters(ns);
     // Crossplane reconciles a new EtcdCluster every minute at first, and then once within the measured window. It may
     // exceed the function's TTL by up to 10%, so the window starts that much later.
-    const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + CALM_SECONDS / 10) * 1_000;
-    console.log(`${CLAIMS} clusters are ready; results in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
+    const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + IDLE_SECONDS / 10) * 1_000;
+    console.log(`${CLUSTERS} clusters are ready; results in ${calmMs / 60_000 + IDLE_SECONDS / 60} minutes`);
     await pause(calmMs);
-    const before = await reading(place);
-    await pause(CALM_SECONDS * 1_000);
-    const after = await reading(place);
+    const before = await takeSample(ns);
+    await pause(IDLE_SECONDS * 1_000);
+    const after = await takeSample(ns);
     const names = new Set([...before.versions.keys(), ...after.versions.keys()]);
     // Events expire after an hour, so those from the bootstrap are gone by now.
     const hasExpired = (name: string): boolean => name.startsWith('Event ') && !after.versions.has(name);
@@ -89,17 +89,17 @@ export const benchSettled = (): Promise<Measurement[]> =>
     );
     if (written.length > 0) console.log(`written: ${written.join(', ')}`);
     return [
-      ...programs.map(({ what, pods, ...budget }) => ({
-        what: `${CLAIMS} idle clusters: ${what}, share of one CPU`,
-        value: ((sumOf(after.seconds, pods) - sumOf(before.seconds, pods)) / CALM_SECONDS) * 100,
+      ...components.map(({ what, pods, ...budget }) => ({
+        what: `${CLUSTERS} idle clusters: ${what}, share of one CPU`,
+        value: ((sumOf(after.seconds, pods) - sumOf(before.seconds, pods)) / IDLE_SECONDS) * 100,
         unit: '%',
         ...budget,
       })),
       {
         what: 'Crossplane reconciles per cluster in that time',
-        value: (after.computed - before.computed) / CLAIMS,
+        value: (after.computed - before.computed) / CLUSTERS,
         unit: '',
       },
-      { what: `objects written in ${CALM_SECONDS / 60} minutes`, value: written.length, unit: '', budget: 0 },
+      { what: `objects written in ${IDLE_SECONDS / 60} minutes`, value: written.length, unit: '', budget: 0 },
     ];
   });

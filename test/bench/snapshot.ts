@@ -17,14 +17,14 @@ import { present } from '../../api/present.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { AGENT } from '../../runtime/core/restore/seeding.ts';
-import { ORDER_VARIABLE, type SnapshotAgentOrder } from '../../runtime/core/snapshots/snapshot-job.ts';
+import { AGENT_COMMAND } from '../../runtime/core/restore/seeding.ts';
+import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../../runtime/core/snapshots/snapshot-job.ts';
 import type { SnapshotManifest } from '../../runtime/core/store/manifest.ts';
 import { bundle, programs } from '../../scripts/release/bundle.ts';
 import { connect } from '../cluster/cluster.ts';
 import { EtcdWorkbench, etcdBinary } from '../contract/etcd-process.ts';
-import { configOf } from '../contract/etcd-real.ts';
-import { bucketIn } from '../e2e/bucket.ts';
+import { buildConfig } from '../contract/etcd-real.ts';
+import { ensureBucket } from '../e2e/bucket.ts';
 import { VERSION } from '../e2e/etcd-cluster.ts';
 import { freePorts } from '../free-ports.ts';
 import { median } from './cluster.ts';
@@ -34,37 +34,37 @@ const MIB = 1024 * 1024;
 const DATABASE_MIB = Number(process.env.ETCD_OPERATOR_BENCH_DATABASE_MIB ?? 2_048);
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 3);
 const SAMPLE_MS = 200;
-const AT_A_TIME = 4;
+const CONCURRENCY = 4;
 const BUDGET = 0.9;
 
-const say = (line: string): void => {
+const print = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
-type Ran = {
+type RunResult = {
   readonly seconds: number;
   /** CPU time, which is less sensitive to machine load than `seconds`. */
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
   readonly memoryMiB: readonly number[];
   readonly peakMiB: number;
 };
 
 /** The CPU time of a process: `utime` plus `stime` in proc(5), which Linux reports in hundredths of a second. */
-const processorSecondsOf = async (pid: number): Promise<number | undefined> => {
+const readCpuSeconds = async (pid: number): Promise<number | undefined> => {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   // Skip the command name, which may contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return fields.length < 13 ? undefined : (Number(fields[11]) + Number(fields[12])) / 100;
 };
 
-const memoryOf = async (pid: number): Promise<{ readonly now: number; readonly peak: number } | undefined> => {
+const readMemory = async (pid: number): Promise<{ readonly now: number; readonly peak: number } | undefined> => {
   const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
   const read = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) / 1024;
   return text.includes('VmRSS') ? { now: read('VmRSS'), peak: read('VmHWM') } : undefined;
 };
 
 /** Runs a command and measures its wall time, memory and CPU time. On failure, the error includes its output. */
-const ran = async (command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Ran> => {
+const ran = async (command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<RunResult> => {
   const started = performance.now();
   const child: ChildProcess = spawn(command, args, {
     env: { PATH: process.env.PATH, ...env },
@@ -82,31 +82,31 @@ const ran = async (command: string, args: readonly string[], env: NodeJS.Process
   let peakMiB = 0;
   let processorSeconds = 0;
   while (ended === undefined) {
-    const memory = await memoryOf(child.pid ?? 0);
+    const memory = await readMemory(child.pid ?? 0);
     if (memory !== undefined) {
       memoryMiB.push(memory.now);
       peakMiB = Math.max(peakMiB, memory.peak);
     }
-    processorSeconds = (await processorSecondsOf(child.pid ?? 0)) ?? processorSeconds;
+    processorSeconds = (await readCpuSeconds(child.pid ?? 0)) ?? processorSeconds;
     await Promise.race([over, pause(SAMPLE_MS)]);
   }
   const code = await over;
   if (code !== 0) throw new Error(`${command} ${args[0]} exited with ${code}: ${output.slice(-2_000)}`);
-  return { seconds: (ended - started) / 1_000, processorSeconds, memoryMiB, peakMiB };
+  return { seconds: (ended - started) / 1_000, cpuSeconds: processorSeconds, memoryMiB, peakMiB };
 };
 
-const seconds = (ran: Ran): number => ran.seconds;
-const processorSeconds = (ran: Ran): number => ran.processorSeconds;
+const seconds = (ran: RunResult): number => ran.seconds;
+const processorSeconds = (ran: RunResult): number => ran.cpuSeconds;
 const loadNow = (): string => (loadavg()[0] ?? 0).toFixed(1);
 
 type Etcd = { readonly url: string; readonly clusterID: string; readonly databaseMiB: number; readonly tools: string };
 
 /** Starts one member and fills it with 1 MiB values. fsync is disabled because only reads are measured. */
-const filledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
+const startFilledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
   const [peer, client, metrics] = await freePorts(3);
   const [url, peerURL] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
   const place = { name: 'm0', peerURL, clientURL: url, metricsURL: `http://127.0.0.1:${metrics}` };
-  const config = configOf(VERSION, place, bench.path('m0', 'data'), {
+  const config = buildConfig(VERSION, place, bench.path('m0', 'data'), {
     initialCluster: [place],
     state: 'new',
     token: 'bench',
@@ -124,7 +124,7 @@ const filledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
         await etcd.put(key, randomBytes(MIB), { deadlineMs: 60_000 });
       }
     };
-    await Promise.all(Array.from({ length: AT_A_TIME }, fill));
+    await Promise.all(Array.from({ length: CONCURRENCY }, fill));
     const { clusterId, dbSize } = await etcd.status();
     const tools = dirname(await etcdBinary(VERSION));
     return { url, clusterID: clusterId, databaseMiB: Number(dbSize / BigInt(MIB)), tools };
@@ -134,7 +134,7 @@ const filledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
 };
 
 /** Ten evenly spaced samples, enough to show whether memory usage grows. */
-const tenOf = (values: readonly number[]): string =>
+const formatTenSamples = (values: readonly number[]): string =>
   Array.from({ length: 10 }, (_, n) => values[Math.floor(((n + 0.5) * values.length) / 10)] ?? 0)
     .map((value) => value.toFixed(0))
     .join(' ');
@@ -143,20 +143,20 @@ const tenOf = (values: readonly number[]): string =>
  * Memory growth from the second fifth of the run to the last. The first fifth is skipped because connections and
  * buffers are still being allocated.
  */
-const growthOf = ({ memoryMiB }: Ran): number => {
+const growthOf = ({ memoryMiB }: RunResult): number => {
   const fifth = (n: number): number =>
     median(memoryMiB.slice(Math.floor((n * memoryMiB.length) / 5), Math.ceil(((n + 1) * memoryMiB.length) / 5)));
   return fifth(4) - fifth(1);
 };
 
-type Way = {
+type Method = {
   readonly what: string;
   /** The manual method that serves as the baseline. */
   readonly against?: string;
   /** The part of the manual method that does the same work. */
   readonly alone?: string;
   /** @param run a unique name */
-  take(run: string): Promise<Ran>;
+  take(run: string): Promise<RunResult>;
   /** Deletes everything that the run stored. */
   clear(run: string): Promise<void>;
 };
@@ -165,7 +165,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
   const cluster = await connect({ addons: ['s3'], progress: () => undefined });
   const { s3 } = cluster;
   if (s3 === undefined) throw new Error('this cluster has no S3 server');
-  const bucket = await bucketIn(cluster, 'bench-snapshot');
+  const bucket = await ensureBucket(cluster, 'bench-snapshot');
   const scratch = await mkdtemp(join(tmpdir(), 'bench-snapshot-'));
   await using workbench = await EtcdWorkbench.open();
   const store = createS3Store({
@@ -177,9 +177,9 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
   try {
     const agent = join(await bundle(programs.runtime, join(scratch, 'build')), 'lib/agent.mjs');
     // The Node.js flags that the Job uses.
-    const flags = AGENT.slice(1, -1);
-    const etcd = await filledEtcd(workbench);
-    say(
+    const flags = AGENT_COMMAND.slice(1, -1);
+    const etcd = await startFilledEtcd(workbench);
+    print(
       `database of ${etcd.databaseMiB} MiB, etcd ${VERSION}; ${RUNS} sequential rounds of all methods; load ${loadNow()}`,
     );
     const [volume, keys, byHand] = ['volume', 'keys', 'by-hand'].map((name) => join(scratch, name)) as [
@@ -187,19 +187,19 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
       string,
       string,
     ];
-    for (const folder of [volume, keys, byHand]) await mkdir(folder);
+    for (const directory of [volume, keys, byHand]) await mkdir(directory);
     await promisify(execFile)('sh', ['-c', `head -c 32 /dev/urandom | base64 > ${keys}/key`]);
     const credentials = { AWS_ACCESS_KEY_ID: s3.accessKey, AWS_SECRET_ACCESS_KEY: s3.secretKey };
     const inBucket = { kind: 's3', endpoint: s3.hostEndpoint, bucket: bucket.name, region: s3.region } as const;
     const onVolume = { kind: 'pvc', claimName: 'backups' } as const;
     const encryption = { keySecretRef: { name: 'keys' } };
 
-    const byAgent = (what: string, destination: SnapshotAgentOrder['destination'], alone?: string): Way => ({
+    const byAgent = (what: string, destination: SnapshotRequest['destination'], alone?: string): Method => ({
       what,
       against: uploaded,
       ...present({ alone }),
       take: async (run) => {
-        const order: SnapshotAgentOrder = {
+        const order: SnapshotRequest = {
           snapshot: { name: run, uid: run },
           cluster: { namespace: 'bench', name: 'bench', uid: 'bench', clusterID: etcd.clusterID },
           members: [{ member: 'bench-0', url: etcd.url }],
@@ -207,7 +207,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
         };
         return ran(process.execPath, [...flags, agent, 'snapshot', '--volume', volume, '--keys', keys, '--port', '0'], {
           ...credentials,
-          [ORDER_VARIABLE]: JSON.stringify(order),
+          [SNAPSHOT_REQUEST_ENV]: JSON.stringify(order),
           ETCD_OPERATOR_TERMINATION_LOG: join(scratch, 'report'),
         });
       },
@@ -216,24 +216,24 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
         for await (const { key } of store.list('bench/')) await store.remove(key);
       },
     });
-    const save = (file: string): Promise<Ran> =>
+    const save = (file: string): Promise<RunResult> =>
       ran(join(etcd.tools, 'etcdctl'), ['--endpoints', etcd.url, '--command-timeout', '10m', 'snapshot', 'save', file]);
-    const upload = (file: string, key: string): Promise<Ran> =>
+    const upload = (file: string, key: string): Promise<RunResult> =>
       ran(
         process.execPath,
         [join(import.meta.dirname, 'upload-file.ts'), file, s3.hostEndpoint, bucket.name, key],
         credentials,
       );
     const [saved, uploaded] = ['manual: save to a file', 'manual: save, then upload'];
-    const ways: readonly Way[] = [
+    const methods: readonly Method[] = [
       byAgent('agent: to the bucket', inBucket),
       {
         what: uploaded,
         take: async (run) => {
           const [first, then] = [await save(join(byHand, run)), await upload(join(byHand, run), `by-hand/${run}`)];
-          say(`  save ${first.seconds.toFixed(1)} s, upload ${then.seconds.toFixed(1)} s`);
-          const processorSeconds = first.processorSeconds + then.processorSeconds;
-          return { ...then, processorSeconds, seconds: first.seconds + then.seconds };
+          print(`  save ${first.seconds.toFixed(1)} s, upload ${then.seconds.toFixed(1)} s`);
+          const processorSeconds = first.cpuSeconds + then.cpuSeconds;
+          return { ...then, cpuSeconds: processorSeconds, seconds: first.seconds + then.seconds };
         },
         clear: async (run) => {
           await rm(join(byHand, run));
@@ -245,34 +245,36 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
       byAgent('agent: to the bucket, encrypted', { ...inBucket, encryption }),
     ];
 
-    const rounds: ReadonlyMap<string, Ran>[] = [];
+    const rounds: ReadonlyMap<string, RunResult>[] = [];
     for (let round = 0; round < RUNS; round += 1) {
-      const results = new Map<string, Ran>();
+      const results = new Map<string, RunResult>();
       // Rotate the order between rounds, because running first may affect the result.
-      for (const n of ways.keys()) {
-        const way = ways[(n + round) % ways.length] as Way;
+      for (const n of methods.keys()) {
+        const method = methods[(n + round) % methods.length] as Method;
         const name = `run-${round}-${n}`;
         const before = loadNow();
-        const result = await way.take(name);
-        results.set(way.what, result);
-        say(
-          `${way.what}: ${result.seconds.toFixed(1)} s, CPU ${result.processorSeconds.toFixed(1)} s (load ${before} to ${loadNow()})`,
+        const result = await method.take(name);
+        results.set(method.what, result);
+        print(
+          `${method.what}: ${result.seconds.toFixed(1)} s, CPU ${result.cpuSeconds.toFixed(1)} s (load ${before} to ${loadNow()})`,
         );
-        if (way.against !== undefined)
-          say(`  resident MiB ${tenOf(result.memoryMiB)}, peak ${result.peakMiB.toFixed(0)}`);
+        if (method.against !== undefined)
+          print(`  resident MiB ${formatTenSamples(result.memoryMiB)}, peak ${result.peakMiB.toFixed(0)}`);
         // Check once that etcdutl can restore the snapshot.
-        if (round === RUNS - 1 && way === ways[0]) await restorable(store, name, etcd, scratch);
-        await way.clear(name);
+        if (round === RUNS - 1 && method === methods[0]) await verifyRestore(store, name, etcd, scratch);
+        await method.clear(name);
       }
       rounds.push(results);
     }
 
-    const ofAll = (what: string, figure: (ran: Ran) => number): number[] =>
+    const ofAll = (what: string, figure: (ran: RunResult) => number): number[] =>
       rounds.flatMap((results) => results.get(what) ?? []).map(figure);
     /** Compares two methods within each round, because machine load varies between rounds. */
-    const ratio = (figure: (ran: Ran) => number, what: string, against: string): number =>
-      median(rounds.map((results) => figure(results.get(against) as Ran) / figure(results.get(what) as Ran)));
-    return ways.flatMap(({ what, against, alone }): Measurement[] => [
+    const ratio = (figure: (ran: RunResult) => number, what: string, against: string): number =>
+      median(
+        rounds.map((results) => figure(results.get(against) as RunResult) / figure(results.get(what) as RunResult)),
+      );
+    return methods.flatMap(({ what, against, alone }): Measurement[] => [
       { what: `${what}, median of ${RUNS}`, value: etcd.databaseMiB / median(ofAll(what, seconds)), unit: 'MiB/s' },
       { what: '  CPU time', value: median(ofAll(what, processorSeconds)), unit: 's' },
       ...(against === undefined
@@ -307,7 +309,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
 };
 
 /** Restores the stored object using only etcdutl. */
-const restorable = async (
+const verifyRestore = async (
   store: ReturnType<typeof createS3Store>,
   run: string,
   { tools }: Etcd,
@@ -324,7 +326,7 @@ const restorable = async (
   const { revision, totalKey } = JSON.parse(stdout) as { revision: number; totalKey: number };
   await promisify(execFile)(etcdutl, ['snapshot', 'restore', file, '--data-dir', join(scratch, 'restored')]);
   const [member] = await readdir(join(scratch, 'restored'));
-  say(
+  print(
     `restored by etcdutl into ${member}: revision ${revision}, ${totalKey} keys; manifest revision ${manifest.revision}`,
   );
   await rm(join(scratch, 'restored'), { recursive: true });

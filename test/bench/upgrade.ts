@@ -1,10 +1,10 @@
 /** Measures the longest gap between successful writes during a rolling upgrade and the following downgrade. */
 
 import { writer } from '../e2e/client.ts';
-import { clusterIn, etcdCluster, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { etcdCluster, getCluster, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
-import { oneCluster } from '../e2e/identity.ts';
-import type { Place } from '../e2e/place.ts';
+import { assertSingleCluster } from '../e2e/identity.ts';
+import type { TestNamespace } from '../e2e/namespace.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 
@@ -13,22 +13,22 @@ const EVERY_MS = 10;
  * The write timeout. During a leader change etcd may drop a write without responding, in which case this is a lower
  * bound on the measured gap.
  */
-const PATIENCE_MS = 500;
+const WRITE_TIMEOUT_MS = 500;
 
-const change = async (place: Place, from: string, to: string): Promise<Measurement[]> => {
-  await using writes = await writer(place, 'bench', EVERY_MS, PATIENCE_MS);
-  const began = performance.now();
-  await place.apply(etcdCluster('bench', { version: to }));
+const measureVersionChange = async (ns: TestNamespace, from: string, to: string): Promise<Measurement[]> => {
+  await using writes = await writer(ns, 'bench', EVERY_MS, WRITE_TIMEOUT_MS);
+  const startedAt = performance.now();
+  await ns.apply(etcdCluster('bench', { version: to }));
   await eventually(
     `all members run ${to}`,
     async () => {
-      const { status } = await clusterIn(place, 'bench');
+      const { status } = await getCluster(ns, 'bench');
       if (status?.version !== to) notYet(`status.version is ${status?.version}`);
     },
     { deadlineMs: 300_000 },
   );
-  await ready(place, 'bench', { deadlineMs: 120_000 });
-  const seconds = (performance.now() - began) / 1000;
+  await ready(ns, 'bench', { deadlineMs: 120_000 });
+  const seconds = (performance.now() - startedAt) / 1000;
   const { longestGapMs, acknowledged, failed, lost } = await writes.stop();
   const what = `${from} → ${to}, 3 members`;
   process.stdout.write(
@@ -42,9 +42,12 @@ const change = async (place: Place, from: string, to: string): Promise<Measureme
 };
 
 export const benchUpgrade = (): Promise<Measurement[]> =>
-  inPlace(async (place) => {
-    await place.apply(etcdCluster('bench', { version: OLDER_VERSION }));
-    await ready(place, 'bench');
-    await oneCluster(place, 'bench', 3);
-    return [...(await change(place, OLDER_VERSION, VERSION)), ...(await change(place, VERSION, OLDER_VERSION))];
+  inPlace(async (ns) => {
+    await ns.apply(etcdCluster('bench', { version: OLDER_VERSION }));
+    await ready(ns, 'bench');
+    await assertSingleCluster(ns, 'bench', 3);
+    return [
+      ...(await measureVersionChange(ns, OLDER_VERSION, VERSION)),
+      ...(await measureVersionChange(ns, VERSION, OLDER_VERSION)),
+    ];
   });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parse, parseAllDocuments } from 'yaml';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { toStderr } from '../../scripts/lib/progress.ts';
 import { helmVersions, oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
@@ -19,7 +19,7 @@ import { pushChart } from '../../scripts/release/operator-files.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { freePorts } from '../free-ports.ts';
-import { chart, DEFINITION, helmOfVersion, name, refusal } from './helm.ts';
+import { chart, DEFINITION, expectFailure, helmOfVersion, name } from './helm.ts';
 
 type Manifest = {
   readonly kind: string;
@@ -34,7 +34,7 @@ await ensureBuilds([builds.kubernetes]);
 const helm = await helmOfVersion(helmVersions.default);
 const digests = { 'etcd-operator-runtime': 'sha256:1', 'function-etcd': 'sha256:2' };
 
-const objectsOf = (yaml: string): Map<string, Manifest> =>
+const parseObjects = (yaml: string): Map<string, Manifest> =>
   new Map(
     parseAllDocuments(yaml)
       .map((document) => document.toJS() as Manifest | null)
@@ -44,14 +44,16 @@ const objectsOf = (yaml: string): Map<string, Manifest> =>
 
 /** What Helm would apply with these arguments. */
 const rendered = async (...args: string[]): Promise<Map<string, Manifest>> =>
-  objectsOf(await helm('template', name, chart, '-n', systemNamespace, '--kube-version', versions.kubernetes, ...args));
+  parseObjects(
+    await helm('template', name, chart, '-n', systemNamespace, '--kube-version', versions.kubernetes, ...args),
+  );
 
 describe('with default values, the chart', async () => {
   const chosen = await rendered();
 
   test('installs the same objects as kustomize', async () => {
-    const kustomize = await run([programPath(builds.kubernetes, 'kubectl'), 'kustomize', join(root, 'deploy')]);
-    const expected = objectsOf(kustomize);
+    const kustomize = await run([binaryPath(builds.kubernetes, 'kubectl'), 'kustomize', join(root, 'deploy')]);
+    const expected = parseObjects(kustomize);
     // Helm creates the namespace with --create-namespace. With kustomize, the baseline policy is applied separately.
     assert.ok(expected.delete(`Namespace/${systemNamespace}`));
     const { 'EtcdPolicy/baseline': baseline, ...others } = Object.fromEntries(chosen);
@@ -84,12 +86,12 @@ describe('with default values, the chart', async () => {
 test('the release archive contains the same chart and is reproducible', async () => {
   const [files, again] = [await manifestFiles('a.b/c', digests), await manifestFiles('a.b/c', digests)];
   assert.deepEqual(again, files);
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-chart-'));
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-chart-'));
   try {
-    for (const [file, content] of files) await writeFile(join(folder, file), content);
+    for (const [file, content] of files) await writeFile(join(directory, file), content);
     const sums = [...files].map(([file, content]) => checksumLine(file, content)).join('');
-    await run(['sha256sum', '--check'], { cwd: folder, input: sums });
-    const archive = join(folder, `etcd-operator-${release.slice(1)}.tgz`);
+    await run(['sha256sum', '--check'], { cwd: directory, input: sums });
+    const archive = join(directory, `etcd-operator-${release.slice(1)}.tgz`);
     const template = (from: string, ...args: string[]): Promise<string> =>
       helm('template', name, from, '--kube-version', versions.kubernetes, ...args);
     const ofCheckout = (await template(chart, '--set', 'registry=a.b/c'))
@@ -100,7 +102,7 @@ test('the release archive contains the same chart and is reproducible', async ()
     assert.ok(manifests.includes(`package: a.b/c/function-etcd:${release}@sha256:2\n`));
     assert.ok(manifests.includes(`image: a.b/c/etcd-operator-runtime:${release}@sha256:1\n`));
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });
 
@@ -116,7 +118,7 @@ const changes = (before: unknown, after: unknown, path = ''): Record<string, unk
 const account = (name: string): string => `system:serviceaccount:${name}`;
 
 describe('a value', async () => {
-  const usual = Object.fromEntries(await rendered());
+  const defaults = Object.fromEntries(await rendered());
   const runtime = 'Deployment/etcd-operator-runtime.spec.template.spec';
   const functionPod = 'DeploymentRuntimeConfig/function-etcd.spec.deploymentTemplate.spec';
   const baseline = 'EtcdPolicy/baseline.spec';
@@ -182,7 +184,10 @@ describe('a value', async () => {
     [['baseline=None'], { 'EtcdPolicy/baseline': undefined }],
   ] as const) {
     test(`changes only the expected fields: ${values.join(', ')}`, async () => {
-      const found = changes(usual, Object.fromEntries(await rendered(...values.flatMap((value) => ['--set', value]))));
+      const found = changes(
+        defaults,
+        Object.fromEntries(await rendered(...values.flatMap((value) => ['--set', value]))),
+      );
       const digest = 'EtcdPolicy/baseline.metadata.annotations.etcd-operator.cozystack.io/chart-digest';
       assert.deepEqual(Object.fromEntries(Object.entries(found).filter(([path]) => path !== digest)), expected);
     });
@@ -190,9 +195,9 @@ describe('a value', async () => {
 
   test('adds the same monitors and alert rules as the plain manifests', async () => {
     const monitored = await rendered('--set', 'monitoring.enabled=true,monitoring.labels.release=prometheus');
-    const added = [...monitored].filter(([key]) => !(key in usual));
+    const added = [...monitored].filter(([key]) => !(key in defaults));
     const files = ['monitors', 'prometheusrule'].map((file) => join(root, `deploy/monitoring/${file}.yaml`));
-    const expected = objectsOf((await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('\n---\n'));
+    const expected = parseObjects((await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('\n---\n'));
     const labels = { 'app.kubernetes.io/part-of': name, release: 'prometheus' };
     assert.ok(expected.size > 0);
     assert.deepEqual(
@@ -214,7 +219,7 @@ describe('a value', async () => {
     assert.ok(text.includes('runtimeNamespace: databases'));
   });
 
-  for (const [value, complaint] of [
+  for (const [value, expectedError] of [
     ['replicas=3', /additional properties 'replicas' not allowed/],
     ['baseline=Warn', /baseline.*must be one of 'Audit', 'Enforce', 'None'/s],
     ['registry=https://ghcr.io/me', /registry.*does not match pattern/s],
@@ -223,7 +228,7 @@ describe('a value', async () => {
     ['runtime.pod.containers[0].name=x', /additional properties 'containers' not allowed/],
   ] as const) {
     test(`is rejected if it is invalid or would have no effect: ${value}`, async () => {
-      assert.match(await refusal(rendered('--set', value)), complaint);
+      assert.match(await expectFailure(rendered('--set', value)), expectedError);
     });
   }
 });
@@ -233,7 +238,7 @@ test('every supported Helm version renders the same objects', async () => {
   for (const version of [helmVersions.oldest, helmVersions.newest]) {
     const other = await helmOfVersion(version);
     const text = await other('template', name, chart, '-n', systemNamespace, '--kube-version', oldestKubernetes);
-    assert.deepEqual(objectsOf(text), expected, version);
+    assert.deepEqual(parseObjects(text), expected, version);
   }
 });
 
@@ -242,7 +247,10 @@ test('a copy without symbolic links, as Flux builds it from Git, is rejected reg
   await cp(chart, copy.path, { recursive: true, filter: async (path) => !(await lstat(path)).isSymbolicLink() });
   for (const baseline of ['Audit', 'None']) {
     const args = ['--kube-version', versions.kubernetes, '--set', `baseline=${baseline}`];
-    assert.match(await refusal(helm('template', name, copy.path, ...args)), /has no files in manifests.*OCI registry/);
+    assert.match(
+      await expectFailure(helm('template', name, copy.path, ...args)),
+      /has no files in manifests.*OCI registry/,
+    );
   }
 });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { buildFolder, builds, ensureBuilds, helmBuild, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, buildDirectory, builds, ensureBuilds, helmBuild } from '../../scripts/lib/builds.ts';
 import { CommandFailed, run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
@@ -17,7 +17,7 @@ export type Helm = (...args: string[]) => Promise<string>;
 
 export async function helmOfVersion(version: string): Promise<Helm> {
   await ensureBuilds([helmBuild(version)]);
-  return (...args) => run([programPath(helmBuild(version), 'helm'), ...args]);
+  return (...args) => run([binaryPath(helmBuild(version), 'helm'), ...args]);
 }
 
 export const connectionFlags = (server: ApiServer): string[] => [
@@ -29,8 +29,8 @@ export const connectionFlags = (server: ApiServer): string[] => [
 export const INSTALL = ['upgrade', '--install', name, chart, '--create-namespace', '--take-ownership'] as const;
 
 /** The stderr of a command that is expected to fail. */
-export const refusal = async (answer: Promise<unknown>): Promise<string> => {
-  const error = await answer.then(
+export const expectFailure = async (result: Promise<unknown>): Promise<string> => {
+  const error = await result.then(
     () => assert.fail('expected Helm to fail'),
     (reason: unknown) => reason,
   );
@@ -40,7 +40,7 @@ export const refusal = async (answer: Promise<unknown>): Promise<string> => {
 
 export async function defineCrossplane(server: ApiServer): Promise<void> {
   await ensureBuilds([builds.crossplane]);
-  await server.kubectl('apply', '--server-side', '-f', join(buildFolder(builds.crossplane), 'crds'));
+  await server.kubectl('apply', '--server-side', '-f', join(buildDirectory(builds.crossplane), 'crds'));
   await server.kubectl('create', 'namespace', 'crossplane-system');
 }
 

@@ -17,11 +17,11 @@ import {
   DEFINITION,
   defineCrossplane,
   deployCrossplane,
+  expectFailure,
   type Helm,
   helmOfVersion,
   INSTALL,
   name,
-  refusal,
 } from './helm.ts';
 
 for (const [helmVersion, kubernetes] of [
@@ -46,13 +46,16 @@ for (const [helmVersion, kubernetes] of [
 
     test('the chart reports missing prerequisites before installing anything', async () => {
       assert.match(
-        await refusal(install()),
+        await expectFailure(install()),
         /Crossplane 2 is not installed in this cluster: install Crossplane 2.4 or later first/,
       );
       await defineCrossplane(server);
-      assert.match(await refusal(install()), /no Deployment in the namespace crossplane-system runs as .* crossplane/);
+      assert.match(
+        await expectFailure(install()),
+        /no Deployment in the namespace crossplane-system runs as .* crossplane/,
+      );
       await deployCrossplane(server, 'v2.3.4');
-      assert.match(await refusal(install()), /runs Crossplane v2.3.4: upgrade Crossplane to 2.4 or later first/);
+      assert.match(await expectFailure(install()), /runs Crossplane v2.3.4: upgrade Crossplane to 2.4 or later first/);
       assert.equal(
         await server.kubectl('get', 'crd', 'etcdmembers.etcd-operator.cozystack.io', '--ignore-not-found'),
         '',
@@ -68,7 +71,7 @@ for (const [helmVersion, kubernetes] of [
     test('the commands in the notes create an EtcdCluster when pasted into a shell', async () => {
       await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
       const [, commands = ''] = /\n\n( *kubectl apply.*?)\n\n/s.exec(await onServer('get', 'notes', name)) ?? [];
-      const PATH = [dirname(server.program('kubectl')), process.env.PATH].join(delimiter);
+      const PATH = [dirname(server.binary('kubectl')), process.env.PATH].join(delimiter);
       const env = { PATH, KUBECONFIG: server.kubeconfig, HOME: dirname(server.kubeconfig) };
       assert.match(await run(['sh', '-ec', commands], { env }), /demo created\nNAME .*\ndemo /);
     });
@@ -82,15 +85,15 @@ for (const [helmVersion, kubernetes] of [
     });
 
     test("an upgrade keeps the user's changes to the baseline", async () => {
-      const turn = (mode: string): Promise<string> =>
+      const setMode = (mode: string): Promise<string> =>
         server.kubectl('patch', 'etcdpolicy/baseline', '--type=merge', '-p', JSON.stringify({ spec: { mode } }));
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
       await install('--set', 'baseline=Enforce');
-      await turn('Audit');
+      await setMode('Audit');
       await install('--set', 'baseline=Enforce,etcdRepository=a.b/etcd');
       assert.equal(await field('etcdpolicy/baseline', '.metadata.uid'), first);
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Audit');
-      await turn('Enforce');
+      await setMode('Enforce');
     });
 
     test('uninstalling keeps the definitions, and reinstalling updates them', async () => {
@@ -114,7 +117,7 @@ for (const [helmVersion, kubernetes] of [
       await server.kubectl('delete', `xrd/${DEFINITION}`);
       await applyOlderXrd(server);
       assert.notEqual(await field(`xrd/${DEFINITION}`, column), current);
-      if (isHelm4) assert.match(await refusal(onServer(...INSTALL)), /conflict with "kubectl"/);
+      if (isHelm4) assert.match(await expectFailure(onServer(...INSTALL)), /conflict with "kubectl"/);
       await install();
       assert.equal(await field(`xrd/${DEFINITION}`, column), current);
     });

@@ -2,24 +2,24 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { Node } from 'kubernetes-types/core/v1.js';
-import { buildFolder, builds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, buildDirectory, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { installArgocd } from './argocd.ts';
-import { askApiServer } from './control-plane.ts';
+import { getFromApiServer } from './control-plane.ts';
 import { certManagerImage, corednsImage, crossplaneImage, s3Image } from './images.ts';
-import { adminKubectl, apply, ownManifests, PATIENCE, parseManifests } from './manifests.ts';
 import {
   adminKubeconfig,
-  configFolder,
+  configDirectory,
   daemon,
   dnsAddress,
   nodeAddress,
   nodeNames,
   provisioner,
   registryAddress,
-  stateFolder,
-} from './places.ts';
-import { findDaemon, PATIENCE_MS, startDaemon } from './processes.ts';
+  stateDirectory,
+} from './layout.ts';
+import { adminKubectl, apply, parseManifests, readManifests, TIMEOUT_FLAG } from './manifests.ts';
+import { COMPONENT_TIMEOUT_MS, findDaemon, startDaemon } from './processes.ts';
 
 /** Add-ons that the cluster installs only on request. */
 export const optionalAddons = ['cert-manager', 's3', 'argocd'] as const;
@@ -58,12 +58,12 @@ export const addonWorkloads: Readonly<Record<OptionalAddon, readonly Workload[]>
 };
 
 export async function applyDns(): Promise<void> {
-  await apply(await ownManifests('coredns', { image: corednsImage, address: dnsAddress }));
+  await apply(await readManifests('coredns', { image: corednsImage, address: dnsAddress }));
 }
 
 /** Creates the default StorageClass `local-path`, whose volumes are directories on the node's disk. */
 export async function applyStorage(): Promise<void> {
-  await apply(await ownManifests('storage', { provisioner }));
+  await apply(await readManifests('storage', { provisioner }));
 }
 
 export async function startProvisioner(): Promise<void> {
@@ -73,13 +73,13 @@ export async function startProvisioner(): Promise<void> {
 
 export async function startRegistry(): Promise<void> {
   if ((await findDaemon(daemon('registry'))) !== undefined) return;
-  await mkdir(configFolder, { recursive: true });
-  const config = join(configFolder, 'registry.json');
+  await mkdir(configDirectory, { recursive: true });
+  const config = join(configDirectory, 'registry.json');
   await writeFile(
     config,
     JSON.stringify({
       version: '0.1',
-      storage: { filesystem: { rootdirectory: join(stateFolder, 'registry') }, delete: { enabled: true } },
+      storage: { filesystem: { rootdirectory: join(stateDirectory, 'registry') }, delete: { enabled: true } },
       http: { addr: registryAddress },
     }),
   );
@@ -90,29 +90,29 @@ export async function installCrossplane(): Promise<void> {
   const image = `image.repository=${crossplaneImage.repository},image.tag=${crossplaneImage.tag}`;
   await run(
     [
-      ...[programPath(builds.helm, 'helm'), 'upgrade', '--install', 'crossplane'],
-      join(buildFolder(builds.crossplane), 'chart'),
+      ...[binaryPath(builds.helm, 'helm'), 'upgrade', '--install', 'crossplane'],
+      join(buildDirectory(builds.crossplane), 'chart'),
       ...['--namespace', 'crossplane-system', '--create-namespace'],
       ...['--set', `${image},image.pullPolicy=IfNotPresent`],
     ],
-    { env: { ...process.env, KUBECONFIG: adminKubeconfig }, timeoutMs: PATIENCE_MS },
+    { env: { ...process.env, KUBECONFIG: adminKubeconfig }, timeoutMs: COMPONENT_TIMEOUT_MS },
   );
 }
 
 export async function applyAddon(addon: OptionalAddon): Promise<void> {
   switch (addon) {
     case 'cert-manager': {
-      const folder = join(buildFolder(builds.certManager), 'crds');
-      const files = (await readdir(folder)).filter((name) => name.endsWith('.yaml')).sort();
-      const crds = await Promise.all(files.map((name) => readFile(join(folder, name), 'utf8')));
+      const directory = join(buildDirectory(builds.certManager), 'crds');
+      const files = (await readdir(directory)).filter((name) => name.endsWith('.yaml')).sort();
+      const crds = await Promise.all(files.map((name) => readFile(join(directory, name), 'utf8')));
       await apply(crds.flatMap(parseManifests));
-      await apply(await ownManifests('cert-manager', { image: certManagerImage }));
+      await apply(await readManifests('cert-manager', { image: certManagerImage }));
       return;
     }
     case 's3': {
       const { accessKey, secretKey, region } = s3;
       await apply(
-        await ownManifests('s3', { image: s3Image, accessKey, secretKey, region, nodePort: String(s3NodePort) }),
+        await readManifests('s3', { image: s3Image, accessKey, secretKey, region, nodePort: String(s3NodePort) }),
       );
       return;
     }
@@ -128,13 +128,13 @@ export async function waitForWorkloads(workloads: readonly Workload[]): Promise<
       // It is almost always available already, and a direct request saves the 0.1 s of CPU time that kubectl takes.
       if (await isAvailable(workload)) return;
       const { namespace, deployment } = workload;
-      await adminKubectl(['-n', namespace, 'rollout', 'status', `deployment/${deployment}`, PATIENCE]);
+      await adminKubectl(['-n', namespace, 'rollout', 'status', `deployment/${deployment}`, TIMEOUT_FLAG]);
     }),
   );
 }
 
 async function isAvailable({ namespace, deployment }: Workload): Promise<boolean> {
-  const answer = await askApiServer(`/apis/apps/v1/namespaces/${namespace}/deployments/${deployment}`);
+  const answer = await getFromApiServer(`/apis/apps/v1/namespaces/${namespace}/deployments/${deployment}`);
   if (answer.status !== 200) return false;
   const { metadata, spec, status } = JSON.parse(answer.body) as Deployment;
   const wanted = spec?.replicas ?? 1;
@@ -149,11 +149,11 @@ export async function waitForNodes(): Promise<void> {
   const ready = await Promise.all(nodeNames.map(isReady));
   const waiting = nodeNames.filter((_, index) => ready[index] !== true);
   if (waiting.length === 0) return;
-  await adminKubectl(['wait', '--for=condition=Ready', 'node', ...waiting, PATIENCE]);
+  await adminKubectl(['wait', '--for=condition=Ready', 'node', ...waiting, TIMEOUT_FLAG]);
 }
 
 async function isReady(node: string): Promise<boolean> {
-  const answer = await askApiServer(`/api/v1/nodes/${node}`);
+  const answer = await getFromApiServer(`/api/v1/nodes/${node}`);
   if (answer.status !== 200) return false;
   const { status } = JSON.parse(answer.body) as Node;
   return status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;

@@ -7,11 +7,11 @@ import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { buildFolder, builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
-import { askApiServer } from './control-plane.ts';
-import { adminKubectl, apply, ownManifests } from './manifests.ts';
-import { adminKubeconfig, daemon, stateFolder } from './places.ts';
-import { findDaemon, lastWords, PATIENCE_MS, startDaemon } from './processes.ts';
+import { binaryPath, buildDirectory, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
+import { getFromApiServer } from './control-plane.ts';
+import { adminKubeconfig, daemon, stateDirectory } from './layout.ts';
+import { adminKubectl, apply, readManifests } from './manifests.ts';
+import { COMPONENT_TIMEOUT_MS, findDaemon, logTail, startDaemon } from './processes.ts';
 
 export const argocdNamespace = 'argocd';
 
@@ -26,7 +26,7 @@ const ports: Readonly<Record<ArgocdProgram, number>> = {
   'argocd-application-controller': 18082,
 };
 
-const folder = join(stateFolder, 'argocd');
+const directory = join(stateDirectory, 'argocd');
 const host = '127.0.0.1';
 const redis = `--redis=${host}:${ports['argocd-redis']}`;
 
@@ -35,10 +35,22 @@ function command(program: ArgocdProgram): string[] {
   switch (program) {
     case 'argocd-redis':
       // It is only a cache, so it writes nothing to disk.
-      return ['redis-server', '--bind', host, '--port', `${port}`, '--save', '', '--appendonly', 'no', '--dir', folder];
+      return [
+        'redis-server',
+        '--bind',
+        host,
+        '--port',
+        `${port}`,
+        '--save',
+        '',
+        '--appendonly',
+        'no',
+        '--dir',
+        directory,
+      ];
     case 'argocd-repo-server':
       return [
-        programPath(builds.argocd, 'argocd'),
+        binaryPath(builds.argocd, 'argocd'),
         program,
         redis,
         `--address=${host}`,
@@ -51,7 +63,7 @@ function command(program: ArgocdProgram): string[] {
       ];
     case 'argocd-application-controller':
       return [
-        programPath(builds.argocd, 'argocd'),
+        binaryPath(builds.argocd, 'argocd'),
         program,
         redis,
         `--kubeconfig=${adminKubeconfig}`,
@@ -76,16 +88,16 @@ function environment(): NodeJS.ProcessEnv {
     ARGOCD_FAKE_IN_CLUSTER: 'true',
     KUBECONFIG: adminKubeconfig,
     // For each manifest, Argo CD calls git-verify-wrapper.sh of its module.
-    PATH: [buildFolder(builds.argocd), process.env.PATH ?? ''].join(delimiter),
+    PATH: [buildDirectory(builds.argocd), process.env.PATH ?? ''].join(delimiter),
     ARGOCD_GPG_ENABLED: 'false',
     // The defaults of these paths are folders of Argo CD's image. Copies of repositories go into TMPDIR.
-    ARGOCD_TLS_DATA_PATH: join(folder, 'tls'),
-    ARGOCD_SSH_DATA_PATH: join(folder, 'ssh'),
-    ARGOCD_GPG_DATA_PATH: join(folder, 'gpg'),
-    ARGOCD_GNUPGHOME: join(folder, 'gnupg'),
-    ARGOCD_PLUGINSOCKFILEPATH: join(folder, 'plugins'),
-    ARGOCD_ASK_PASS_SOCK: join(folder, 'ask-pass.sock'),
-    TMPDIR: join(folder, 'tmp'),
+    ARGOCD_TLS_DATA_PATH: join(directory, 'tls'),
+    ARGOCD_SSH_DATA_PATH: join(directory, 'ssh'),
+    ARGOCD_GPG_DATA_PATH: join(directory, 'gpg'),
+    ARGOCD_GNUPGHOME: join(directory, 'gnupg'),
+    ARGOCD_PLUGINSOCKFILEPATH: join(directory, 'plugins'),
+    ARGOCD_ASK_PASS_SOCK: join(directory, 'ask-pass.sock'),
+    TMPDIR: join(directory, 'tmp'),
   };
 }
 
@@ -93,15 +105,15 @@ function environment(): NodeJS.ProcessEnv {
 export async function installArgocd(): Promise<void> {
   const published = (name: string, ...more: string[]): Promise<string> =>
     adminKubectl([
-      ...['apply', '--server-side', '--force-conflicts', '-k', join(buildFolder(builds.argocd), name)],
+      ...['apply', '--server-side', '--force-conflicts', '-k', join(buildDirectory(builds.argocd), name)],
       ...more,
     ]);
   await published('crds');
-  const served = async () => (await askApiServer('/apis/argoproj.io/v1alpha1/appprojects')).status === 200;
+  const served = async () => (await getFromApiServer('/apis/argoproj.io/v1alpha1/appprojects')).status === 200;
   await until('the API server serves AppProjects', served);
   await apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: argocdNamespace } }]);
   await published('config', `--namespace=${argocdNamespace}`);
-  await apply(await ownManifests('argocd', { secretKey: randomBytes(32).toString('base64') }));
+  await apply(await readManifests('argocd', { secretKey: randomBytes(32).toString('base64') }));
   await installHealthChecks();
 }
 
@@ -120,23 +132,23 @@ export async function startArgocd(): Promise<void> {
     // The cache may have been emptied since the add-on was installed.
     await ensureBuilds([builds.argocd]);
     // Go's module cache keeps no file executable.
-    await chmod(programPath(builds.argocd, 'git-verify-wrapper.sh'), 0o755);
+    await chmod(binaryPath(builds.argocd, 'git-verify-wrapper.sh'), 0o755);
     for (const name of ['tls', 'ssh', 'gpg', 'gnupg', 'plugins', 'tmp']) {
-      await mkdir(join(folder, name), { recursive: true, mode: 0o700 });
+      await mkdir(join(directory, name), { recursive: true, mode: 0o700 });
     }
     await startDaemon(daemon(program), command(program), environment());
     await until(`${program} is ready`, async () => {
       if (await answers(ports[program])) return true;
       if ((await findDaemon(daemon(program))) !== undefined) return false;
-      throw new Error(`${program} ended by itself:\n${await lastWords(daemon(program))}`);
+      throw new Error(`${program} ended by itself:\n${await logTail(daemon(program))}`);
     });
   }
 }
 
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const giveUp = performance.now() + PATIENCE_MS;
+  const giveUp = performance.now() + COMPONENT_TIMEOUT_MS;
   while (!(await holds())) {
-    if (performance.now() > giveUp) throw new Error(`not so after ${PATIENCE_MS / 1000} s: ${what}`);
+    if (performance.now() > giveUp) throw new Error(`not so after ${COMPONENT_TIMEOUT_MS / 1000} s: ${what}`);
     await pause(100);
   }
 }

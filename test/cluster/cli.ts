@@ -1,15 +1,15 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { builds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { secondsSince } from '../../scripts/lib/progress.ts';
 import { resolveKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { isOptionalAddon, type OptionalAddon, optionalAddons } from './addons.ts';
-import { clusterEnvironment, connect, localCluster, namedKubeconfig, toolFolders } from './cluster.ts';
+import { clusterEnvironment, connect, localCluster, namedKubeconfig, toolDirectories } from './cluster.ts';
 import { cutPairs, localFaults } from './faults.ts';
 import { installOperator } from './install.ts';
+import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress } from './layout.ts';
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
-import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress } from './places.ts';
 
 const program = new Command('cluster').description(
   'A real three-node Kubernetes with Crossplane on this machine, for tests.',
@@ -106,7 +106,7 @@ program
   .allowUnknownOption()
   .helpOption(false)
   .action((args: string[]) => {
-    const child = spawn(programPath(builds.kubernetes, 'kubectl'), args, {
+    const child = spawn(binaryPath(builds.kubernetes, 'kubectl'), args, {
       stdio: 'inherit',
       env: clusterEnvironment(adminKubeconfig),
     });
@@ -124,7 +124,7 @@ program
   .description('print shell exports for the cluster: eval "$(npm run --silent cluster -- env)"')
   .action(() => {
     console.log(`export KUBECONFIG='${adminKubeconfig}'`);
-    console.log(`export PATH='${toolFolders().join(':')}':"$PATH"`);
+    console.log(`export PATH='${toolDirectories().join(':')}':"$PATH"`);
   });
 
 const node = program.command('node').description('inject node faults');

@@ -1,20 +1,20 @@
 import { delimiter, dirname, resolve } from 'node:path';
-import { buildFolder, builds, etcdBuild, ownOrBuilt, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, buildDirectory, builds, etcdBuild, findOrBuild } from '../../scripts/lib/builds.ts';
 import { type CommandOptions, run } from '../../scripts/lib/command.ts';
 import { type Progress, toStderr } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { s3 } from './addons.ts';
 import { type Faults, localFaults } from './faults.ts';
+import { adminKubeconfig, nodeNames, registryAddress } from './layout.ts';
 import { status, type UpOptions, up } from './lifecycle.ts';
 import { importImages } from './node.ts';
-import { adminKubeconfig, nodeNames, registryAddress } from './places.ts';
 
 export { ensureEtcd } from '../../scripts/lib/builds.ts';
 export { CommandFailed, type CommandOptions, run } from '../../scripts/lib/command.ts';
 export type { OptionalAddon } from './addons.ts';
 export { s3 } from './addons.ts';
 export type { Faults } from './faults.ts';
-export type { NodeName } from './places.ts';
+export type { NodeName } from './layout.ts';
 
 /** A Kubernetes cluster with Crossplane: the local one, or the one that `KUBECONFIG` names. */
 export type Cluster = {
@@ -75,12 +75,12 @@ export function namedKubeconfig(env: NodeJS.ProcessEnv): string | undefined {
 /**
  * Returns the directories of the cluster's tools, which go first in `PATH` because the system's kubectl may be older.
  */
-export function toolFolders(): string[] {
-  return [builds.kubernetes, builds.crossplaneCli, builds.helm, etcdBuild(versions.etcd)].map(buildFolder);
+export function toolDirectories(): string[] {
+  return [builds.kubernetes, builds.crossplaneCli, builds.helm, etcdBuild(versions.etcd)].map(buildDirectory);
 }
 
 export function clusterEnvironment(kubeconfigPath: string): NodeJS.ProcessEnv {
-  const path = [...toolFolders(), process.env.PATH ?? ''].join(delimiter);
+  const path = [...toolDirectories(), process.env.PATH ?? ''].join(delimiter);
   return { ...process.env, KUBECONFIG: kubeconfigPath, PATH: path };
 }
 
@@ -104,9 +104,9 @@ export async function localCluster(): Promise<Cluster> {
     s3: now?.addons.includes('s3') === true ? s3 : undefined,
     faults: localFaults,
     ...tools(env, {
-      kubectl: programPath(builds.kubernetes, 'kubectl'),
-      helm: programPath(builds.helm, 'helm'),
-      crossplane: programPath(builds.crossplaneCli, 'crossplane'),
+      kubectl: binaryPath(builds.kubernetes, 'kubectl'),
+      helm: binaryPath(builds.helm, 'helm'),
+      crossplane: binaryPath(builds.crossplaneCli, 'crossplane'),
     }),
     async loadImage(...archives) {
       await Promise.all(nodeNames.map((node) => importImages(node, archives)));
@@ -116,9 +116,9 @@ export async function localCluster(): Promise<Cluster> {
 
 async function foreignCluster(kubeconfigPath: string, options: ConnectOptions, progress: Progress): Promise<Cluster> {
   const programs = {
-    kubectl: await ownOrBuilt('kubectl', builds.kubernetes, progress),
-    helm: await ownOrBuilt('helm', builds.helm, progress),
-    crossplane: await ownOrBuilt('crossplane', builds.crossplaneCli, progress),
+    kubectl: await findOrBuild('kubectl', builds.kubernetes, progress),
+    helm: await findOrBuild('helm', builds.helm, progress),
+    crossplane: await findOrBuild('crossplane', builds.crossplaneCli, progress),
   };
   const path = [dirname(programs.kubectl), process.env.PATH ?? ''].join(delimiter);
   const env = { ...process.env, KUBECONFIG: kubeconfigPath, PATH: path };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { access, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { controlGroup } from './places.ts';
+import { controlGroup } from './layout.ts';
 
 const mountPoint = '/sys/fs/cgroup';
 
@@ -30,16 +30,16 @@ async function isVersion2(): Promise<boolean> {
 const POD_CPU_WEIGHT = { 'cpu.shares': '10240', 'cpu.weight': '1000' } as const;
 
 /** Creates the cgroup for a node's Pods in every hierarchy. The kubelet creates only the groups below it. */
-export async function makeNodeGroup(node: string): Promise<void> {
+export async function createNodeCgroup(node: string): Promise<void> {
   for (const root of await hierarchies()) {
     let above = root;
     for (const part of [controlGroup, node]) {
-      const folder = join(above, part);
+      const directory = join(above, part);
       if (await isVersion2()) await enableControllers(above);
-      await mkdir(folder, { recursive: true });
+      await mkdir(directory, { recursive: true });
       // In cgroup v1, a new cpuset has no CPUs, and no process can join it until it has some.
-      for (const file of ['cpuset.cpus', 'cpuset.mems']) await copyIfEmpty(join(above, file), join(folder, file));
-      above = folder;
+      for (const file of ['cpuset.cpus', 'cpuset.mems']) await copyIfEmpty(join(above, file), join(directory, file));
+      above = directory;
     }
     for (const [name, weight] of Object.entries(POD_CPU_WEIGHT)) {
       const file = join(root, controlGroup, name);
@@ -48,9 +48,9 @@ export async function makeNodeGroup(node: string): Promise<void> {
   }
 }
 
-async function enableControllers(folder: string): Promise<void> {
-  const available = (await readFile(join(folder, 'cgroup.controllers'), 'utf8')).trim().split(' ').filter(Boolean);
-  await writeFile(join(folder, 'cgroup.subtree_control'), available.map((name) => `+${name}`).join(' '));
+async function enableControllers(directory: string): Promise<void> {
+  const available = (await readFile(join(directory, 'cgroup.controllers'), 'utf8')).trim().split(' ').filter(Boolean);
+  await writeFile(join(directory, 'cgroup.subtree_control'), available.map((name) => `+${name}`).join(' '));
 }
 
 async function copyIfEmpty(from: string, to: string): Promise<void> {
@@ -68,18 +68,18 @@ export async function removeGroups(): Promise<void> {
   for (const root of await hierarchies()) await removeTree(join(root, controlGroup));
 }
 
-async function removeTree(folder: string): Promise<void> {
+async function removeTree(directory: string): Promise<void> {
   let entries: string[];
   try {
-    entries = (await readdir(folder, { withFileTypes: true })).filter((e) => e.isDirectory()).map((e) => e.name);
+    entries = (await readdir(directory, { withFileTypes: true })).filter((e) => e.isDirectory()).map((e) => e.name);
   } catch {
     return;
   }
-  for (const name of entries) await removeTree(join(folder, name));
+  for (const name of entries) await removeTree(join(directory, name));
   // A cgroup stays busy for a moment after its last process exits.
   for (let attempt = 0; ; attempt++) {
     try {
-      await rmdir(folder);
+      await rmdir(directory);
       return;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
@@ -95,16 +95,16 @@ export async function processesInGroups(): Promise<number[]> {
   const found = new Set<number>();
   for (const root of await hierarchies()) {
     const top = join(root, controlGroup);
-    let folders: string[];
+    let directories: string[];
     try {
       const below = await readdir(top, { recursive: true, withFileTypes: true });
-      folders = [top, ...below.filter((e) => e.isDirectory()).map((e) => join(e.parentPath, e.name))];
+      directories = [top, ...below.filter((e) => e.isDirectory()).map((e) => join(e.parentPath, e.name))];
     } catch {
       continue;
     }
-    for (const folder of folders) {
+    for (const directory of directories) {
       try {
-        const listed = await readFile(join(folder, 'cgroup.procs'), 'utf8');
+        const listed = await readFile(join(directory, 'cgroup.procs'), 'utf8');
         for (const line of listed.split('\n')) if (Number(line) > 0) found.add(Number(line));
       } catch {
         // The group was removed in the meantime.

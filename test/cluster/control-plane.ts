@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { etcdBuild, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, etcdBuild } from '../../scripts/lib/builds.ts';
 import { versions } from '../../scripts/lib/versions.ts';
-import { kubeconfigOf, pkiFile } from './pki.ts';
-import { apiServerPort, daemon, hostAddress, serviceNetwork, stateFolder } from './places.ts';
-import { findDaemon, lastWords, PATIENCE_MS, startDaemon } from './processes.ts';
-import { clusterProgram } from './record.ts';
+import { apiServerPort, daemon, hostAddress, serviceNetwork, stateDirectory } from './layout.ts';
+import { kubeconfigFile, pkiFile } from './pki.ts';
+import { COMPONENT_TIMEOUT_MS, findDaemon, logTail, startDaemon } from './processes.ts';
+import { clusterBinary } from './record.ts';
 
 /** The control plane components, in start order. */
 export const controlPlanePrograms = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
@@ -20,8 +20,8 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
   switch (program) {
     case 'etcd':
       return [
-        programPath(etcdBuild(versions.etcd), 'etcd'),
-        `--data-dir=${join(stateFolder, 'etcd')}`,
+        binaryPath(etcdBuild(versions.etcd), 'etcd'),
+        `--data-dir=${join(stateDirectory, 'etcd')}`,
         `--listen-client-urls=${etcdClient}`,
         `--advertise-client-urls=${etcdClient}`,
         `--listen-peer-urls=${etcdPeer}`,
@@ -33,7 +33,7 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
       ];
     case 'kube-apiserver':
       return [
-        await clusterProgram(program),
+        await clusterBinary(program),
         `--etcd-servers=${etcdClient}`,
         `--advertise-address=${hostAddress}`,
         `--bind-address=${hostAddress}`,
@@ -64,8 +64,8 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
       ];
     case 'kube-controller-manager':
       return [
-        await clusterProgram(program),
-        `--kubeconfig=${kubeconfigOf('controller-manager')}`,
+        await clusterBinary(program),
+        `--kubeconfig=${kubeconfigFile('controller-manager')}`,
         `--service-account-private-key-file=${pkiFile('sa.key')}`,
         `--root-ca-file=${pkiFile('ca.crt')}`,
         '--use-service-account-credentials=true',
@@ -75,14 +75,14 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
         // Half of the default, because tests wait until Kubernetes notices a lost node.
         '--node-monitor-grace-period=20s',
         // The default is a host directory.
-        `--flex-volume-plugin-dir=${join(stateFolder, 'volume-plugins')}`,
+        `--flex-volume-plugin-dir=${join(stateDirectory, 'volume-plugins')}`,
         `--cluster-signing-cert-file=${pkiFile('ca.crt')}`,
         `--cluster-signing-key-file=${pkiFile('ca.key')}`,
       ];
     case 'kube-scheduler':
       return [
-        await clusterProgram(program),
-        `--kubeconfig=${kubeconfigOf('scheduler')}`,
+        await clusterBinary(program),
+        `--kubeconfig=${kubeconfigFile('scheduler')}`,
         '--leader-elect=false',
         '--secure-port=0',
       ];
@@ -100,28 +100,28 @@ export async function startControlPlane(): Promise<void> {
 }
 
 async function apiServerReady(): Promise<void> {
-  const giveUp = performance.now() + PATIENCE_MS;
+  const giveUp = performance.now() + COMPONENT_TIMEOUT_MS;
   while (performance.now() < giveUp) {
-    if (await answersReady()) return;
+    if (await isApiServerReady()) return;
     for (const program of ['etcd', 'kube-apiserver'] as const) {
       if ((await findDaemon(daemon(program))) === undefined) {
-        throw new Error(`${program} exited unexpectedly:\n${await lastWords(daemon(program))}`);
+        throw new Error(`${program} exited unexpectedly:\n${await logTail(daemon(program))}`);
       }
     }
     await pause(100);
   }
   throw new Error(
-    `the API server is not ready after ${PATIENCE_MS / 1000} s:\n${await lastWords(daemon('kube-apiserver'))}`,
+    `the API server is not ready after ${COMPONENT_TIMEOUT_MS / 1000} s:\n${await logTail(daemon('kube-apiserver'))}`,
   );
 }
 
 /** Whether the API server reports that it is ready. */
-export async function answersReady(): Promise<boolean> {
-  return (await askApiServer('/readyz')).status === 200;
+export async function isApiServerReady(): Promise<boolean> {
+  return (await getFromApiServer('/readyz')).status === 200;
 }
 
 /** Sends a GET as the cluster admin, 0.1 s faster than kubectl. Returns status 0 if there is no response within 5 s. */
-export async function askApiServer(path: string): Promise<{ status: number; body: string }> {
+export async function getFromApiServer(path: string): Promise<{ status: number; body: string }> {
   const [ca, cert, key] = await Promise.all(
     ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFile(pkiFile(file))),
   );

@@ -70,7 +70,7 @@ async function install(needs: readonly Need[], progress: Progress): Promise<void
 async function isInstalled(name: string): Promise<boolean> {
   const places = name.startsWith('/')
     ? [name]
-    : [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/sbin'].map((folder) => join(folder, name));
+    : [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/sbin'].map((directory) => join(directory, name));
   for (const place of places) {
     try {
       await access(place, constants.R_OK);

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Service } from 'kubernetes-types/core/v1.js';
 import type { Cluster } from './cluster.ts';
-import { ownManifests, PATIENCE } from './manifests.ts';
-import { PATIENCE_MS } from './processes.ts';
+import { readManifests, TIMEOUT_FLAG } from './manifests.ts';
+import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 export const registryNamespace = 'etcd-demo-registry';
 export const registryImage = 'docker.io/library/registry:2.8.3';
@@ -22,17 +22,17 @@ export type Registry = Disposable & {
  * own node.
  */
 export async function startDemoRegistry(cluster: Cluster): Promise<Registry> {
-  const items = await ownManifests('demo-registry', { namespace: registryNamespace, image: registryImage });
+  const items = await readManifests('demo-registry', { namespace: registryNamespace, image: registryImage });
   await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
   const kubectl = (...args: string[]): Promise<string> =>
-    cluster.kubectl(['-n', registryNamespace, ...args], { timeoutMs: PATIENCE_MS + 10_000 });
+    cluster.kubectl(['-n', registryNamespace, ...args], { timeoutMs: COMPONENT_TIMEOUT_MS + 10_000 });
   const { spec } = JSON.parse(await kubectl('get', 'service/registry', '-o', 'json')) as Service;
   if (!/^(10|192\.168|172\.(1[6-9]|2\d|3[01]))\./.test(spec?.clusterIP ?? '')) {
     throw new Error(
       `Crossplane would not pull from the registry in namespace ${registryNamespace}, since ${spec?.clusterIP} is not a private IPv4 address. Delete that namespace and specify a registry with --registry.`,
     );
   }
-  await kubectl('rollout', 'status', 'deployment/registry', PATIENCE);
+  await kubectl('rollout', 'status', 'deployment/registry', TIMEOUT_FLAG);
   return {
     forCrossplane: `${spec?.clusterIP}:5000`,
     forNodes: `127.0.0.1:${spec?.ports?.[0]?.nodePort}`,

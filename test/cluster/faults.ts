@@ -1,7 +1,7 @@
 import { startControlPlane } from './control-plane.ts';
+import { daemon, type NodeName, nodeNames } from './layout.ts';
 import { cutPair, healPair, isCut, type Pair, replug, unplug } from './network.ts';
 import { haltNodePrograms, nodeInit, powerOff, requireInit, startNodePrograms } from './node.ts';
-import { daemon, type NodeName, nodeNames } from './places.ts';
 import { stopDaemon } from './processes.ts';
 
 /**

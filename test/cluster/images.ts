@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { present } from '../../api/present.ts';
-import { buildFolder, builds, etcdBuild, type GoBuild, programPath } from '../../scripts/lib/builds.ts';
-import { cacheFolder } from '../../scripts/lib/cache.ts';
+import { binaryPath, buildDirectory, builds, etcdBuild, type GoBuild } from '../../scripts/lib/builds.ts';
+import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { withLock } from '../../scripts/lib/lock.ts';
 import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
-import { folderContent, type ImageContent, writeImageArchive } from '../../scripts/release/image-archive.ts';
+import { directoryContent, type ImageContent, writeImageArchive } from '../../scripts/release/image-archive.ts';
 
 /** An image built from cached binaries, under its upstream name such as quay.io/coreos/etcd. */
 export type ClusterImage = {
@@ -42,7 +42,7 @@ export function etcdImage(version: string): ClusterImage {
       names,
       files: ['etcd', 'etcdctl', 'etcdutl'].map((program) => ({
         path: `/usr/local/bin/${program}`,
-        from: programPath(build, program),
+        from: binaryPath(build, program),
       })),
       cmd: ['/usr/local/bin/etcd'],
     }),
@@ -56,7 +56,7 @@ function ofOneProgram(name: string, image: string, build: GoBuild, path: string,
     builds: [build],
     content: async () => ({
       names: [image],
-      files: [{ path, from: programPath(build, program) }, authorities],
+      files: [{ path, from: binaryPath(build, program) }, authorities],
       entrypoint: [path],
       ...present({ user }),
     }),
@@ -83,13 +83,13 @@ const crossplane: ClusterImage = {
   name: `crossplane-${versions.crossplane}`,
   builds: [builds.crossplane],
   content: async () => {
-    const folder = buildFolder(builds.crossplane);
-    const crds = await folderContent('/crds', join(folder, 'crds'));
-    const webhooks = await folderContent('/webhookconfigurations', join(folder, 'webhookconfigurations'));
+    const directory = buildDirectory(builds.crossplane);
+    const crds = await directoryContent('/crds', join(directory, 'crds'));
+    const webhooks = await directoryContent('/webhookconfigurations', join(directory, 'webhookconfigurations'));
     return {
       names: [`${crossplaneImage.repository}:${crossplaneImage.tag}`],
       files: [
-        { path: '/usr/local/bin/crossplane', from: programPath(builds.crossplane, 'crossplane-core') },
+        { path: '/usr/local/bin/crossplane', from: binaryPath(builds.crossplane, 'crossplane-core') },
         authorities,
         ...crds.files,
         ...webhooks.files,
@@ -137,16 +137,16 @@ export async function ensureImages(images: readonly ClusterImage[], progress: Pr
 
 async function ensureImage(image: ClusterImage, progress: Progress): Promise<string> {
   const content = await image.content();
-  const folder = join(cacheFolder(), 'images');
+  const directory = join(cacheDirectory(), 'images');
   const file = `${image.name}-${await fingerprint(content)}.tar`;
-  const path = join(folder, file);
+  const path = join(directory, file);
   if (existsSync(path)) return path;
-  await withLock(join(cacheFolder(), 'images.lock'), progress, async () => {
+  await withLock(join(cacheDirectory(), 'images.lock'), progress, async () => {
     if (existsSync(path)) return;
     const started = performance.now();
     await writeImageArchive(path, content);
-    for (const other of await readdir(folder)) {
-      if (isOtherArchive(other, image.name, file)) await rm(join(folder, other), { force: true });
+    for (const other of await readdir(directory)) {
+      if (isOtherArchive(other, image.name, file)) await rm(join(directory, other), { force: true });
     }
     progress(`created image ${content.names[0]} in ${secondsSince(started)}`);
   });

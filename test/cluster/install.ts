@@ -8,7 +8,7 @@ import { root } from '../../scripts/release/bundle.ts';
 import { functionName, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
-import { PATIENCE_MS } from './processes.ts';
+import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 export type InstallOptions = {
   readonly progress?: Progress;
@@ -44,7 +44,7 @@ export function installOperator(cluster: Cluster, options: InstallOptions = {}):
   const progress = options.progress ?? toStderr;
   // Without the lock, concurrent installations of different sources would be mixed.
   return withLock(join(root, 'build/install.lock'), progress, () =>
-    install(cluster, progress, options.timeoutMs ?? PATIENCE_MS),
+    install(cluster, progress, options.timeoutMs ?? COMPONENT_TIMEOUT_MS),
   );
 }
 
@@ -82,7 +82,9 @@ async function bringOperator(cluster: Cluster, progress: Progress): Promise<Inst
   const { forPush, forNodes, forCrossplane } = registry;
   await Promise.all([
     // The local nodes load the controller image from its archive, which saves one push and three pulls.
-    cluster.local ? bringImage(cluster, runtime, progress) : push(cluster, forPush, at(forPush, runtime), progress),
+    cluster.local
+      ? loadOrPushImage(cluster, runtime, progress)
+      : push(cluster, forPush, at(forPush, runtime), progress),
     push(cluster, forPush, at(forPush, pack), progress),
   ]);
   progress(`images are available to the cluster after ${secondsSince(loadStarted)}`);
@@ -122,7 +124,7 @@ function registryOf(cluster: Cluster): string {
 const reference = ({ name, tag }: BuiltImage): string => `${name}:${tag}`;
 
 /** Loads an image into the local nodes, or pushes it to the registry of another cluster. */
-export async function bringImage(cluster: Cluster, image: BuiltImage, progress: Progress): Promise<void> {
+export async function loadOrPushImage(cluster: Cluster, image: BuiltImage, progress: Progress): Promise<void> {
   if (!cluster.local) return push(cluster, registryOf(cluster), image, progress);
   if (await isOnEveryNode(cluster, reference(image))) return;
   const started = performance.now();
@@ -159,8 +161,8 @@ async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promis
 
 /** Writes the kustomization that a user needs to install other images than the released ones. */
 async function writeOverlay({ runtimeImage, functionPackage, functionImage }: Installed): Promise<string> {
-  const folder = join(root, 'build/install');
-  await mkdir(folder, { recursive: true });
+  const directory = join(root, 'build/install');
+  await mkdir(directory, { recursive: true });
   const set = (kind: string, name: string, path: string, value: string): object => ({
     target: { kind, name },
     patch: JSON.stringify([{ op: 'add', path, value }]),
@@ -169,7 +171,7 @@ async function writeOverlay({ runtimeImage, functionPackage, functionImage }: In
   const overlay = {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
-    resources: [relative(folder, join(root, 'deploy'))],
+    resources: [relative(directory, join(root, 'deploy'))],
     patches: [
       set('Deployment', runtimeName, image, runtimeImage),
       set('Function', functionName, '/spec/package', functionPackage),
@@ -178,8 +180,8 @@ async function writeOverlay({ runtimeImage, functionPackage, functionImage }: In
         : [set('DeploymentRuntimeConfig', functionName, `/spec/deploymentTemplate${image}`, functionImage)]),
     ],
   };
-  await writeFile(join(folder, 'kustomization.yaml'), JSON.stringify(overlay, undefined, 2));
-  return folder;
+  await writeFile(join(directory, 'kustomization.yaml'), JSON.stringify(overlay, undefined, 2));
+  return directory;
 }
 
 async function waitUntilReady(cluster: Cluster, wanted: Installed, timeoutMs: number): Promise<void> {
@@ -210,10 +212,10 @@ async function waitUntilReady(cluster: Cluster, wanted: Installed, timeoutMs: nu
   const outcomes = await Promise.allSettled([definitions(), theFunction(), theRuntime()]);
   const failures = outcomes.filter((outcome) => outcome.status === 'rejected').map(({ reason }) => reason as Error);
   if (failures.length === 0) return;
-  throw new Error(`${failures.map(({ message }) => message).join('\n')}\n${await whatTheClusterSays(cluster)}`);
+  throw new Error(`${failures.map(({ message }) => message).join('\n')}\n${await describeCluster(cluster)}`);
 }
 
-async function whatTheClusterSays(cluster: Cluster): Promise<string> {
+async function describeCluster(cluster: Cluster): Promise<string> {
   const questions = [
     ['get', 'xrd', definition, '-o', 'jsonpath={range .status.conditions[*]}{.type}={.status} {.message}{"\\n"}{end}'],
     [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { namedKubeconfig } from './cluster.ts';
+import { adminKubeconfig } from './layout.ts';
 import { requireCapableMachine } from './lifecycle.ts';
-import { adminKubeconfig } from './places.ts';
 
 test('on a machine that cannot run the cluster, the message names the reason and the alternative', () => {
   for (const [platform, uid, why] of [

@@ -20,11 +20,12 @@ import {
 } from './addons.ts';
 import { argocdPrograms, startArgocd } from './argocd.ts';
 import { processesInGroups, removeGroups } from './control-groups.ts';
-import { answersReady, controlPlanePrograms, startControlPlane } from './control-plane.ts';
+import { controlPlanePrograms, isApiServerReady, startControlPlane } from './control-plane.ts';
 import { ensurePackages } from './debian.ts';
 import { localFaults } from './faults.ts';
 import { certManager, ensureImages, etcdImage, s3Server, systemImages } from './images.ts';
-import { blockServiceNetwork, makeBridge, removeBridge } from './network.ts';
+import { adminKubeconfig, daemon, nodeNames, stateDirectory } from './layout.ts';
+import { blockServiceNetwork, createBridge, removeBridge } from './network.ts';
 import {
   bootNode,
   importImages,
@@ -34,12 +35,11 @@ import {
   powerOff,
   startNodePrograms,
 } from './node.ts';
-import { makePki } from './pki.ts';
-import { adminKubeconfig, daemon, nodeNames, stateFolder } from './places.ts';
+import { createPki } from './pki.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
 import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
 
-const lockFile = `${stateFolder}.lock`;
+const lockFile = `${stateDirectory}.lock`;
 
 const daemonNames = [
   ...controlPlanePrograms,
@@ -148,9 +148,9 @@ function addonImages(addons: readonly OptionalAddon[]) {
 async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   const { progress } = parts;
   const step = stopwatch(progress);
-  await mkdir(stateFolder, { recursive: true, mode: 0o755 });
+  await mkdir(stateDirectory, { recursive: true, mode: 0o755 });
   for (const module of ['br_netfilter', 'overlay']) await succeeds(['modprobe', module]);
-  const [before] = await Promise.all([makeBridge(), makePki()]);
+  const [before] = await Promise.all([createBridge(), createPki()]);
   await writeRecord({ before, applied: [], etcdVersions: [], kubernetes });
   step('certificates and network');
 
@@ -232,7 +232,7 @@ export async function down(options: { readonly progress?: Progress } = {}): Prom
 
 async function clear(progress: Progress): Promise<void> {
   const record = await readRecord();
-  if (existsSync(stateFolder)) progress('removing the existing cluster');
+  if (existsSync(stateDirectory)) progress('removing the existing cluster');
   // Kill each node's PID 1 first. The kernel then removes the node's other processes, mounts and network namespaces.
   await Promise.all(nodeNames.map(powerOff));
   await Promise.all(daemonNames.map((name) => stopDaemon(daemon(name), 0)));
@@ -248,7 +248,7 @@ async function clear(progress: Progress): Promise<void> {
   await stopProcesses(left, 0);
   await removeGroups();
   await removeBridge(record?.before);
-  await rm(stateFolder, { recursive: true, force: true });
+  await rm(stateDirectory, { recursive: true, force: true });
 }
 
 export type ClusterStatus = {
@@ -279,7 +279,7 @@ export async function status(): Promise<ClusterStatus | undefined> {
     record.applied.includes('base') &&
     controlPlane.every(({ pid }) => pid !== undefined) &&
     nodes.every((node) => node.powered && node.plugged && node.programs.length === nodePrograms.length) &&
-    (await answersReady());
+    (await isApiServerReady());
   const addons = record.applied.filter((name) => name !== 'base');
   return { kubernetes: record.kubernetes, controlPlane, nodes, addons, ready };
 }

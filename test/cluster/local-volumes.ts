@@ -14,7 +14,7 @@ import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { systemClock } from '../../runtime/adapters/system-clock.ts';
 import { createWorkQueue } from '../../runtime/controllers/manager/work-queue.ts';
 import { isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
-import { adminKubeconfig, diskInNode, nodeDisks, provisioner } from './places.ts';
+import { adminKubeconfig, diskInNode, nodeDisks, provisioner } from './layout.ts';
 
 const ASKED_OF = 'volume.kubernetes.io/storage-provisioner';
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -32,7 +32,7 @@ async function stateOf(name: string): Promise<'ready' | 'not ready' | 'gone'> {
 const volumeFor = (
   { metadata: { namespace = '', name, uid }, spec = {} }: Stored<PersistentVolumeClaim>,
   node: string,
-  folder: string,
+  directory: string,
 ): PersistentVolume => ({
   metadata: { name: `pvc-${uid}`, annotations: { [MADE_BY]: provisioner } },
   spec: {
@@ -40,7 +40,7 @@ const volumeFor = (
     capacity: { storage: spec.resources?.requests?.storage ?? '' },
     claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
     persistentVolumeReclaimPolicy: 'Delete',
-    hostPath: { path: join(diskInNode, 'volumes', folder), type: 'DirectoryOrCreate' },
+    hostPath: { path: join(diskInNode, 'volumes', directory), type: 'DirectoryOrCreate' },
     nodeAffinity: {
       required: {
         nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }],
@@ -62,12 +62,12 @@ async function provision(etcdCluster: Stored<PersistentVolumeClaim>): Promise<vo
     await kube.mergePatch({ resource: resources.persistentvolumeclaims, namespace, name }, { metadata });
     return;
   }
-  const folder = `pvc-${uid}_${namespace}_${name}`;
-  const path = join(nodeDisks, node, 'volumes', folder);
+  const directory = `pvc-${uid}_${namespace}_${name}`;
+  const path = join(nodeDisks, node, 'volumes', directory);
   await mkdir(path, { recursive: true });
   // Members do not run as root.
   await chmod(path, 0o777);
-  await kube.create(resources.persistentvolumes, volumeFor(etcdCluster, node, folder)).catch((error: unknown) => {
+  await kube.create(resources.persistentvolumes, volumeFor(etcdCluster, node, directory)).catch((error: unknown) => {
     if (!isKubeError(error, 'AlreadyExists')) throw error;
   });
 }
@@ -76,10 +76,10 @@ async function reclaim({ metadata, spec, status }: Stored<PersistentVolume>): Pr
   const isReleased = status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
   if (metadata.annotations?.[MADE_BY] !== provisioner || !isReleased) return;
   const node = spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0] ?? '';
-  const folder = basename(spec.hostPath?.path ?? '');
-  if (!folder.startsWith(`${metadata.name}_`)) throw new Error(`${folder} is not the directory of this volume`);
+  const directory = basename(spec.hostPath?.path ?? '');
+  if (!directory.startsWith(`${metadata.name}_`)) throw new Error(`${directory} is not the directory of this volume`);
   if ((await stateOf(node)) !== 'ready') throw new Error(`node ${node} is not ready`);
-  await rm(join(nodeDisks, node, 'volumes', folder), { recursive: true, force: true });
+  await rm(join(nodeDisks, node, 'volumes', directory), { recursive: true, force: true });
   await kube.delete({ resource: resources.persistentvolumes, name: metadata.name }, { uid: metadata.uid });
 }
 

@@ -3,22 +3,22 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { present } from '../../api/present.ts';
-import { builds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
-import { adminKubeconfig } from './places.ts';
-import { PATIENCE_MS } from './processes.ts';
+import { adminKubeconfig } from './layout.ts';
+import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 /** The kubectl flag that applies the cluster's standard timeout. */
-export const PATIENCE = `--timeout=${PATIENCE_MS / 1000}s`;
+export const TIMEOUT_FLAG = `--timeout=${COMPONENT_TIMEOUT_MS / 1000}s`;
 
 const root = join(import.meta.dirname, '../..');
 
 /** Runs kubectl in the repository root, so that the paths in the documentation resolve. */
 export function adminKubectl(args: readonly string[], input?: string): Promise<string> {
-  return run([programPath(builds.kubernetes, 'kubectl'), `--kubeconfig=${adminKubeconfig}`, ...args], {
+  return run([binaryPath(builds.kubernetes, 'kubectl'), `--kubeconfig=${adminKubeconfig}`, ...args], {
     ...present({ input }),
     cwd: root,
-    timeoutMs: PATIENCE_MS + 10_000,
+    timeoutMs: COMPONENT_TIMEOUT_MS + 10_000,
   });
 }
 
@@ -33,7 +33,7 @@ export async function apply(manifests: readonly Manifest[]): Promise<void> {
 }
 
 /** Reads a file from `manifests/` and substitutes the values. */
-export async function ownManifests(name: string, values: Readonly<Record<string, string>>): Promise<Manifest[]> {
+export async function readManifests(name: string, values: Readonly<Record<string, string>>): Promise<Manifest[]> {
   const text = await readFile(join(import.meta.dirname, 'manifests', `${name}.yaml`), 'utf8');
   return parseManifests(fillIn(text, values));
 }

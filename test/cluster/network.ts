@@ -1,14 +1,14 @@
 import { run, succeeds } from '../../scripts/lib/command.ts';
 import {
   bridge,
-  cableName,
   hostAddress,
   type NodeName,
   nodeAddress,
   nodeNames,
   podSubnet,
   serviceNetwork,
-} from './places.ts';
+  vethName,
+} from './layout.ts';
 
 /** The comment that identifies the cluster's iptables rules on the host. */
 const mark = 'etcd-operator-cluster';
@@ -26,7 +26,7 @@ async function bridgeExists(): Promise<boolean> {
  * Creates the bridge that connects the nodes.
  * @returns the host's setting for IP forwarding before this call. {@link removeBridge} restores it.
  */
-export async function makeBridge(): Promise<{ forwarding: string }> {
+export async function createBridge(): Promise<{ forwarding: string }> {
   const forwarding = (await run(['sysctl', '-n', 'net.ipv4.ip_forward'])).trim();
   if (!(await bridgeExists())) {
     await run(['ip', 'link', 'add', bridge, 'type', 'bridge']);
@@ -52,8 +52,7 @@ export async function removeBridge(before: { forwarding: string } | undefined): 
     while (await succeeds(['iptables', '-w', '-D', ...rule]));
   }
   for (const node of nodeNames) {
-    if (await succeeds(['ip', 'link', 'show', 'dev', cableName(node)]))
-      await run(['ip', 'link', 'del', cableName(node)]);
+    if (await succeeds(['ip', 'link', 'show', 'dev', vethName(node)])) await run(['ip', 'link', 'del', vethName(node)]);
   }
   await succeeds(['ip', 'route', 'del', 'unreachable', serviceNetwork]);
   // The kernel removes the other routes together with the bridge.
@@ -64,7 +63,7 @@ export async function removeBridge(before: { forwarding: string } | undefined): 
 /** Connects a node to the bridge. `member` is a process in the node's network namespace. */
 export async function plugIn(node: NodeName, member: number): Promise<void> {
   const inside = ['nsenter', '-t', String(member), '-n'];
-  const cable = cableName(node);
+  const cable = vethName(node);
   // After a power loss, the node's old veth pair can outlive its last process for a while.
   if (await succeeds(['ip', 'link', 'show', 'dev', cable])) await run(['ip', 'link', 'del', cable]);
   await run(['ip', 'link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(member)]);
@@ -84,15 +83,15 @@ export async function plugIn(node: NodeName, member: number): Promise<void> {
 
 /** Disconnects a node from the whole network, including the API server. */
 export async function unplug(node: NodeName): Promise<void> {
-  await run(['ip', 'link', 'set', cableName(node), 'down']);
+  await run(['ip', 'link', 'set', vethName(node), 'down']);
 }
 
 export async function replug(node: NodeName): Promise<void> {
-  await run(['ip', 'link', 'set', cableName(node), 'up']);
+  await run(['ip', 'link', 'set', vethName(node), 'up']);
 }
 
 export async function isPlugged(node: NodeName): Promise<boolean> {
-  const shown = await run(['ip', '-o', 'link', 'show', 'dev', cableName(node)]);
+  const shown = await run(['ip', '-o', 'link', 'show', 'dev', vethName(node)]);
   return /[<,]UP[,>]/.test(shown);
 }
 

@@ -3,16 +3,14 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Node } from 'kubernetes-types/core/v1.js';
-import { builds, programPath } from '../../scripts/lib/builds.ts';
-import { cacheFolder } from '../../scripts/lib/cache.ts';
+import { binaryPath, builds } from '../../scripts/lib/builds.ts';
+import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { run } from '../../scripts/lib/command.ts';
-import { makeNodeGroup } from './control-groups.ts';
-import { answersReady, askApiServer } from './control-plane.ts';
+import { createNodeCgroup } from './control-groups.ts';
+import { getFromApiServer, isApiServerReady } from './control-plane.ts';
 import { pauseImage } from './images.ts';
-import { isPlugged, plugIn } from './network.ts';
-import { kubeconfigOf, pkiFile } from './pki.ts';
 import {
-  configFolder,
+  configDirectory,
   containerdSocket,
   containerdSocketInNode,
   controlGroup,
@@ -26,32 +24,34 @@ import {
   podNetwork,
   podSubnet,
   registryAddress,
-  stateFolder,
-} from './places.ts';
+  stateDirectory,
+} from './layout.ts';
+import { isPlugged, plugIn } from './network.ts';
+import { kubeconfigFile, pkiFile } from './pki.ts';
 import {
-  childrenOf,
+  COMPONENT_TIMEOUT_MS,
+  childPids,
   findDaemon,
-  findInNamespaceOf,
+  findInPidNamespace,
   isRunning,
-  lastWords,
-  PATIENCE_MS,
+  logTail,
   type ProcessIdentity,
   startDaemon,
   stopProcesses,
 } from './processes.ts';
-import { clusterProgram } from './record.ts';
+import { clusterBinary } from './record.ts';
 
 /** The components of a node, by their kernel process names. */
 export type NodeProgram = 'containerd' | 'kubelet' | 'kube-proxy';
 export const nodePrograms: readonly NodeProgram[] = ['containerd', 'kubelet', 'kube-proxy'];
 
-const registryConfigFolder = join(configFolder, 'registries');
+const registryConfigDir = join(configDirectory, 'registries');
 
 /** Returns the host PID of the node's PID 1, or undefined if the node is powered off. */
 export async function nodeInit(node: NodeName): Promise<number | undefined> {
   const wrapper = await findDaemon(daemon(node));
   if (wrapper === undefined) return undefined;
-  const [init] = await childrenOf(wrapper.pid);
+  const [init] = await childPids(wrapper.pid);
   return init;
 }
 
@@ -66,31 +66,31 @@ export async function requireInit(node: NodeName): Promise<number> {
 async function runningPrograms(node: NodeName): Promise<NodeProgram[]> {
   const init = await nodeInit(node);
   if (init === undefined) return [];
-  const found = await Promise.all(nodePrograms.map((program) => findInNamespaceOf(init, program)));
+  const found = await Promise.all(nodePrograms.map((program) => findInPidNamespace(init, program)));
   return nodePrograms.filter((_, index) => (found[index]?.length ?? 0) > 0);
 }
 
 /** Powers a node on, connects it to the network and starts its container runtime. Running components are left alone. */
 export async function bootNode(node: NodeName): Promise<void> {
   const init = (await nodeInit(node)) ?? (await powerOn(node));
-  if ((await findInNamespaceOf(init, 'containerd')).length === 0) await startContainerd(node, init);
+  if ((await findInPidNamespace(init, 'containerd')).length === 0) await startContainerd(node, init);
 }
 
 async function powerOn(node: NodeName): Promise<number> {
   const disk = nodeDisk(node);
   await mkdir(disk, { recursive: true });
   await mkdir(diskInNode, { recursive: true });
-  await mkdir(configFolder, { recursive: true });
-  await makeNodeGroup(node);
-  const resolvConf = join(configFolder, 'resolv.conf');
+  await mkdir(configDirectory, { recursive: true });
+  await createNodeCgroup(node);
+  const resolvConf = join(configDirectory, 'resolv.conf');
   // No name server listens on this address, so external lookups and pulls of images that were not loaded fail
   // immediately.
   await writeFile(resolvConf, `nameserver ${hostAddress}\n`);
   const wrapper = await startDaemon(daemon(node), [
     ...['unshare', '--mount', '--propagation', 'private', '--net', '--pid', '--uts', '--fork', '--kill-child'],
     ...['sh', join(import.meta.dirname, 'node-boot.sh'), node, disk, diskInNode, resolvConf],
-    programPath(builds.pause, 'pause'),
-    ...[stateFolder, cacheFolder()],
+    binaryPath(builds.pause, 'pause'),
+    ...[stateDirectory, cacheDirectory()],
   ]);
   const init = await initOf(node, wrapper);
   await plugIn(node, init);
@@ -99,13 +99,13 @@ async function powerOn(node: NodeName): Promise<number> {
 
 /** Waits until the boot script has finished and exec'd the reaper. */
 async function initOf(node: NodeName, wrapper: ProcessIdentity): Promise<number> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + COMPONENT_TIMEOUT_MS;
   while (performance.now() < deadline && (await isRunning(wrapper))) {
-    const [init] = await childrenOf(wrapper.pid);
+    const [init] = await childPids(wrapper.pid);
     if (init !== undefined && (await readComm(init)) === 'pause') return init;
     await pause(10);
   }
-  throw new Error(`node ${node} did not boot:\n${await lastWords(daemon(node))}`);
+  throw new Error(`node ${node} did not boot:\n${await logTail(daemon(node))}`);
 }
 
 async function readComm(pid: number): Promise<string> {
@@ -135,7 +135,7 @@ async function startContainerd(node: NodeName, init: number): Promise<void> {
 }
 
 async function socketAnswers(node: NodeName): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + COMPONENT_TIMEOUT_MS;
   while (performance.now() < deadline) {
     const answers = await new Promise<boolean>((resolve) => {
       const socket = connect(containerdSocket(node), () => {
@@ -147,7 +147,7 @@ async function socketAnswers(node: NodeName): Promise<void> {
     if (answers) return;
     await pause(25);
   }
-  throw new Error(`containerd of ${node} is not responding:\n${await lastWords(daemon(`${node}-containerd`))}`);
+  throw new Error(`containerd of ${node} is not responding:\n${await logTail(daemon(`${node}-containerd`))}`);
 }
 
 /**
@@ -166,9 +166,9 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
     await startDaemon(
       daemon(`${node}-kubelet`),
       inNode(init, [
-        await clusterProgram('kubelet'),
+        await clusterBinary('kubelet'),
         `--config=${join(diskInNode, 'kubelet.json')}`,
-        `--kubeconfig=${kubeconfigOf(node)}`,
+        `--kubeconfig=${kubeconfigFile(node)}`,
         `--hostname-override=${node}`,
         `--node-ip=${nodeAddress(node)}`,
         `--node-labels=topology.kubernetes.io/zone=zone-${node}`,
@@ -182,8 +182,8 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
     await startDaemon(
       daemon(`${node}-kube-proxy`),
       inNode(init, [
-        await clusterProgram('kube-proxy'),
-        `--kubeconfig=${kubeconfigOf('proxy')}`,
+        await clusterBinary('kube-proxy'),
+        `--kubeconfig=${kubeconfigFile('proxy')}`,
         `--hostname-override=${node}`,
         '--proxy-mode=iptables',
         `--cluster-cidr=${podNetwork}`,
@@ -194,7 +194,7 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
       ]),
     );
   }
-  if (!running.includes('kubelet') && (await isPlugged(node)) && (await answersReady()))
+  if (!running.includes('kubelet') && (await isPlugged(node)) && (await isApiServerReady()))
     await reportsReady(node, started);
 }
 
@@ -203,16 +203,16 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
  * milliseconds, rounded down to a second like heartbeat times.
  */
 async function reportsReady(node: NodeName, since: number): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + COMPONENT_TIMEOUT_MS;
   while (performance.now() < deadline) {
-    const answer = await askApiServer(`/api/v1/nodes/${node}`);
+    const answer = await getFromApiServer(`/api/v1/nodes/${node}`);
     const conditions = answer.status === 200 ? (JSON.parse(answer.body) as Node).status?.conditions : undefined;
     const ready = conditions?.find(({ type }) => type === 'Ready');
     if (ready?.status === 'True' && Date.parse(String(ready.lastHeartbeatTime)) >= since) return;
     await pause(100);
   }
   throw new Error(
-    `node ${node} is not Ready after ${PATIENCE_MS / 1000} s:\n${await lastWords(daemon(`${node}-kubelet`))}`,
+    `node ${node} is not Ready after ${COMPONENT_TIMEOUT_MS / 1000} s:\n${await logTail(daemon(`${node}-kubelet`))}`,
   );
 }
 
@@ -229,7 +229,7 @@ export async function importImages(node: NodeName, archives: readonly string[]):
 export async function haltNodePrograms(node: NodeName): Promise<void> {
   const init = await requireInit(node);
   const programs = await Promise.all(
-    (['kubelet', 'containerd'] as const).map((program) => findInNamespaceOf(init, program)),
+    (['kubelet', 'containerd'] as const).map((program) => findInPidNamespace(init, program)),
   );
   await stopProcesses(programs.flat(), 0);
 }
@@ -241,7 +241,7 @@ export async function powerOff(node: NodeName): Promise<void> {
   const init = await nodeInit(node);
   // When PID 1 of a PID namespace exits, the kernel kills all other processes in it, including nested namespaces.
   await stopProcesses([wrapper], 0);
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + COMPONENT_TIMEOUT_MS;
   while (init !== undefined && (await readComm(init)) !== '') {
     if (performance.now() > deadline) throw new Error(`processes of node ${node} did not exit`);
     await pause(20);
@@ -313,16 +313,16 @@ state = "/run/containerd"
       [${cri}.containerd.runtimes.runc.options]
         SystemdCgroup = false
   [${cri}.registry]
-    config_path = "${registryConfigFolder}"
+    config_path = "${registryConfigDir}"
 `;
 }
 
 /** Configures containerd for the cluster's registry, which uses HTTP without TLS. */
 async function writeRegistryConfig(): Promise<void> {
-  const folder = join(registryConfigFolder, registryAddress);
-  await mkdir(folder, { recursive: true });
+  const directory = join(registryConfigDir, registryAddress);
+  await mkdir(directory, { recursive: true });
   await writeFile(
-    join(folder, 'hosts.toml'),
+    join(directory, 'hosts.toml'),
     `server = "http://${registryAddress}"\n\n[host."http://${registryAddress}"]\n  capabilities = ["pull", "resolve"]\n`,
   );
 }

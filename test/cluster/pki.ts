@@ -1,7 +1,7 @@
 import { access, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../scripts/lib/command.ts';
-import { adminKubeconfig, apiServerPort, configFolder, hostAddress, nodeNames, pkiFolder } from './places.ts';
+import { adminKubeconfig, apiServerPort, configDirectory, hostAddress, nodeNames, pkiDirectory } from './layout.ts';
 
 type Identity = { readonly file: string; readonly subject: string; readonly names?: readonly string[] };
 
@@ -29,48 +29,48 @@ const identities: readonly Identity[] = [
 ];
 
 export function pkiFile(name: string): string {
-  return join(pkiFolder, name);
+  return join(pkiDirectory, name);
 }
 
-export function kubeconfigOf(identity: string): string {
-  return join(configFolder, `${identity}.kubeconfig`);
+export function kubeconfigFile(identity: string): string {
+  return join(configDirectory, `${identity}.kubeconfig`);
 }
 
 /** Creates the CA, and a certificate and kubeconfig for each identity. They last as long as the cluster. */
-export async function makePki(): Promise<void> {
+export async function createPki(): Promise<void> {
   try {
     await access(adminKubeconfig);
     return;
   } catch {
     // The admin's kubeconfig is written last. If it is missing, the other files are missing or incomplete too.
   }
-  await mkdir(pkiFolder, { recursive: true, mode: 0o700 });
-  await mkdir(configFolder, { recursive: true });
+  await mkdir(pkiDirectory, { recursive: true, mode: 0o700 });
+  await mkdir(configDirectory, { recursive: true });
   await Promise.all([
-    makeAuthority(),
-    makeKey('sa.key').then(() =>
+    createCA(),
+    createKey('sa.key').then(() =>
       run(['openssl', 'pkey', '-in', pkiFile('sa.key'), '-pubout', '-out', pkiFile('sa.pub')]),
     ),
   ]);
-  await Promise.all(identities.map(makeIdentity));
+  await Promise.all(identities.map(createIdentity));
   const authority = await readFile(pkiFile('ca.crt'));
   for (const { file } of identities.toSorted((a, b) => Number(a.file === 'admin') - Number(b.file === 'admin'))) {
-    await writeFile(kubeconfigOf(file), JSON.stringify(await kubeconfig(file, authority), null, 1), { mode: 0o600 });
+    await writeFile(kubeconfigFile(file), JSON.stringify(await kubeconfig(file, authority), null, 1), { mode: 0o600 });
   }
 }
 
-async function makeKey(file: string): Promise<void> {
+async function createKey(file: string): Promise<void> {
   await run(['openssl', 'ecparam', '-name', 'prime256v1', '-genkey', '-noout', '-out', pkiFile(file)]);
 }
 
-async function makeAuthority(): Promise<void> {
-  await makeKey('ca.key');
+async function createCA(): Promise<void> {
+  await createKey('ca.key');
   const lasting = ['-subj', '/CN=etcd-operator-cluster', '-days', '3650', '-out', pkiFile('ca.crt')];
   await run(['openssl', 'req', '-x509', '-new', '-key', pkiFile('ca.key'), ...lasting]);
 }
 
-async function makeIdentity({ file, subject, names }: Identity): Promise<void> {
-  await makeKey(`${file}.key`);
+async function createIdentity({ file, subject, names }: Identity): Promise<void> {
+  await createKey(`${file}.key`);
   await run([
     'openssl',
     'req',

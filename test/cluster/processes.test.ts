@@ -48,14 +48,14 @@ async function eventually(holds: () => boolean | Promise<boolean>): Promise<void
 }
 
 function scratch(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'processes-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const directory = mkdtempSync(join(tmpdir(), 'processes-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 test('findDaemon finds a daemon by its PID file, and stopDaemon kills one that ignores SIGTERM', async (t) => {
-  const folder = scratch(t);
-  const daemon = { name: 'stubborn', pidFile: join(folder, 'pid.json'), logFile: join(folder, 'log') };
+  const directory = scratch(t);
+  const daemon = { name: 'stubborn', pidFile: join(directory, 'pid.json'), logFile: join(directory, 'log') };
   const started = await startDaemon(daemon, ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done']);
   assert.deepEqual(await findDaemon(daemon), started);
   await stopDaemon(daemon, 50);
@@ -64,8 +64,8 @@ test('findDaemon finds a daemon by its PID file, and stopDaemon kills one that i
 });
 
 test('startDaemon fails immediately if the binary does not exist', async (t) => {
-  const folder = scratch(t);
-  const daemon = { name: 'absent', pidFile: join(folder, 'pid.json'), logFile: join(folder, 'log') };
+  const directory = scratch(t);
+  const daemon = { name: 'absent', pidFile: join(directory, 'pid.json'), logFile: join(directory, 'log') };
   await assert.rejects(startDaemon(daemon, ['/does/not/exist']), /absent could not be started: .*ENOENT/);
   assert.equal(await findDaemon(daemon), undefined);
 });

@@ -49,7 +49,7 @@ export async function isRunning(identity: ProcessIdentity): Promise<boolean> {
  * The timeout for a cluster component to start or stop. That normally takes seconds, but the API server has taken a
  * minute while tests kept the CPUs busy.
  */
-export const PATIENCE_MS = 300_000;
+export const COMPONENT_TIMEOUT_MS = 300_000;
 
 /**
  * A process that outlives this one. Its identity is stored in a file, so that a later command can stop exactly that
@@ -98,7 +98,7 @@ export async function findDaemon(daemon: Daemon): Promise<ProcessIdentity | unde
 }
 
 /** Returns the last lines of a daemon's log, which usually show why it exited. */
-export async function lastWords(daemon: Daemon, lines = 8): Promise<string> {
+export async function logTail(daemon: Daemon, lines = 8): Promise<string> {
   try {
     return (await readFile(daemon.logFile, 'utf8')).trimEnd().split('\n').slice(-lines).join('\n');
   } catch {
@@ -119,7 +119,7 @@ export async function stopProcesses(identities: readonly ProcessIdentity[], grac
     if (await allGone(identities, graceMs)) return;
   }
   for (const identity of identities) await signal(identity, 'SIGKILL');
-  if (!(await allGone(identities, PATIENCE_MS))) {
+  if (!(await allGone(identities, COMPONENT_TIMEOUT_MS))) {
     throw new Error(`processes ${identities.map((identity) => identity.pid).join(', ')} did not exit after SIGKILL`);
   }
 }
@@ -148,7 +148,7 @@ async function allPids(): Promise<number[]> {
 }
 
 /** The IDs of the child processes. */
-export async function childrenOf(parent: number): Promise<number[]> {
+export async function childPids(parent: number): Promise<number[]> {
   const found: number[] = [];
   for (const pid of await allPids()) {
     if ((await readStat(pid))?.parent === parent) found.push(pid);
@@ -160,7 +160,7 @@ export async function childrenOf(parent: number): Promise<number[]> {
  * Returns the processes called `name` in the same PID namespace as `member`, excluding nested namespaces. `member` is a
  * PID in this process's namespace.
  */
-export async function findInNamespaceOf(member: number, name: string): Promise<ProcessIdentity[]> {
+export async function findInPidNamespace(member: number, name: string): Promise<ProcessIdentity[]> {
   const namespace = await pidNamespace(member);
   if (namespace === undefined) return [];
   const found: ProcessIdentity[] = [];

@@ -1,9 +1,9 @@
 /** The state that `up` stores, so that other processes can repair the local cluster and restart its components. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { kubernetesBuild, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, kubernetesBuild } from '../../scripts/lib/builds.ts';
 import { versions } from '../../scripts/lib/versions.ts';
-import { stateFolder } from './places.ts';
+import { stateDirectory } from './layout.ts';
 
 export type ClusterRecord = {
   /** The machine's settings before `up`. `down` restores them. */
@@ -16,7 +16,7 @@ export type ClusterRecord = {
   readonly kubernetes: string;
 };
 
-const recordFile = join(stateFolder, 'record.json');
+const recordFile = join(stateDirectory, 'record.json');
 
 export async function readRecord(): Promise<ClusterRecord | undefined> {
   try {
@@ -33,8 +33,8 @@ export async function writeRecord(record: ClusterRecord): Promise<void> {
 }
 
 /** Returns the path of a Kubernetes binary in the cluster's version, which a component must keep when it restarts. */
-export async function clusterProgram(program: string): Promise<string> {
+export async function clusterBinary(program: string): Promise<string> {
   const record = await readRecord();
   if (record === undefined) throw new Error('There is no local cluster; start one with "npm run cluster -- up".');
-  return programPath(kubernetesBuild(record.kubernetes), program);
+  return binaryPath(kubernetesBuild(record.kubernetes), program);
 }

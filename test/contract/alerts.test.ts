@@ -11,7 +11,7 @@ import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
 
 type Rule = {
   readonly alert: string;
@@ -38,7 +38,7 @@ type Case = {
   readonly summary: string;
   readonly labels?: Readonly<Record<string, string>>;
   /** Similar series that must not fire any alert. */
-  readonly silent: Series;
+  readonly harmless: Series;
 };
 
 const condition = (type: string, reason: string): string =>
@@ -50,7 +50,7 @@ const cases: readonly Case[] = [
     problem: { 'etcd_operator_clusters{phase="QuorumLost"}': '_x10 2x20' },
     firesAfter: 1,
     summary: '2 etcd clusters have lost quorum and are not serving clients',
-    silent: { 'etcd_operator_clusters{phase="Updating"}': '2x30', 'etcd_operator_clusters{phase="Paused"}': '1x30' },
+    harmless: { 'etcd_operator_clusters{phase="Updating"}': '2x30', 'etcd_operator_clusters{phase="Paused"}': '1x30' },
   },
   {
     alert: 'EtcdClusterNeedsDecision',
@@ -58,7 +58,7 @@ const cases: readonly Case[] = [
     firesAfter: 5,
     labels: { reason: 'UpgradeRefused' },
     summary: '1 etcd clusters are stalled and need manual intervention (UpgradeRefused)',
-    silent: { 'etcd_operator_cluster_conditions{type="Stalled",status="False",reason="Settled"}': '5x30' },
+    harmless: { 'etcd_operator_cluster_conditions{type="Stalled",status="False",reason="Settled"}': '5x30' },
   },
   {
     alert: 'EtcdClusterDegraded',
@@ -67,21 +67,21 @@ const cases: readonly Case[] = [
     labels: { reason: 'NodeLost' },
     summary: '1 etcd clusters are degraded (NodeLost)',
     // A rebooting node is back within a few minutes.
-    silent: { [condition('Degraded', 'NodeLost')]: '_x10 1x12 stale' },
+    harmless: { [condition('Degraded', 'NodeLost')]: '_x10 1x12 stale' },
   },
   {
     alert: 'EtcdChangeUnfinished',
     problem: { etcd_operator_oldest_change_seconds: '0x9 1860+60x20' },
     firesAfter: 0,
     summary: 'A change to an etcd cluster is still in progress after 31m 0s',
-    silent: { etcd_operator_oldest_change_seconds: '0x9 60+60x20' },
+    harmless: { etcd_operator_oldest_change_seconds: '0x9 60+60x20' },
   },
   {
     alert: 'EtcdLeaderUnstable',
     problem: { etcd_operator_leader_changes_total: '0x9 0+1x20' },
     firesAfter: 11,
     summary: 'Leadership in etcd clusters changed 11 times in 15 minutes',
-    silent: { etcd_operator_leader_changes_total: '0x9 3x20' },
+    harmless: { etcd_operator_leader_changes_total: '0x9 3x20' },
   },
   {
     alert: 'EtcdBackupUnhealthy',
@@ -92,7 +92,7 @@ const cases: readonly Case[] = [
     labels: { namespace: 'shop', schedule: 'orders', reason: 'BackupFailed' },
     summary: 'Backups of shop/orders are unhealthy (BackupFailed)',
     // The first snapshot of a new schedule takes a moment.
-    silent: {
+    harmless: {
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupPending"}': '_x10 0x10 stale',
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupHealthy"}': '_x21 1x10',
     },
@@ -106,7 +106,7 @@ const cases: readonly Case[] = [
     firesAfter: 60,
     labels: { namespace: 'shop', cluster: 'orders', secret: 'orders-server' },
     summary: 'The certificate orders-server of shop/orders expires in 6d 22h 59m 59s',
-    silent: {
+    harmless: {
       'etcd_operator_certificate_expiry_timestamp_seconds{namespace="shop",cluster="orders",secret="orders-server"}':
         '1000000x90',
     },
@@ -120,7 +120,7 @@ const cases: readonly Case[] = [
     firesAfter: 10,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
     summary: 'The database of shop/orders-0-x is at 90% of its size limit',
-    silent: {
+    harmless: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '700x30',
       'etcd_mvcc_db_total_size_in_bytes{namespace="kube-system",pod="etcd"}': '900x30',
       'etcd_server_quota_backend_bytes{namespace="kube-system",pod="etcd"}': '1000x30',
@@ -137,7 +137,7 @@ const cases: readonly Case[] = [
     firesAfter: 10,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
     summary: 'The database of shop/orders-0-x is at 90% of its size limit',
-    silent: {
+    harmless: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '270000000x30',
       'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
       'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="orders-0-x"}': '8000000000x30',
@@ -157,7 +157,7 @@ const cases: readonly Case[] = [
     firesAfter: 16,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
     summary: 'The p99 WAL fsync latency of shop/orders-0-x is 199ms',
-    silent: {
+    harmless: {
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
         '0+60x30',
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="+Inf"}':
@@ -172,14 +172,14 @@ const cases: readonly Case[] = [
     firesAfter: 3,
     summary: 'The etcd operator is not running, so failed members are not being repaired',
     // Leadership moves from one Pod to the other.
-    silent: { 'etcd_operator_leads{pod="a"}': '1x9 0x20', 'etcd_operator_leads{pod="b"}': '0x11 1x20' },
+    harmless: { 'etcd_operator_leads{pod="a"}': '1x9 0x20', 'etcd_operator_leads{pod="b"}': '0x11 1x20' },
   },
   {
     alert: 'EtcdOperatorFailing',
     problem: { 'etcd_operator_passes_total{outcome="failed"}': '0x9 0+1x30' },
     firesAfter: 16,
     summary: 'The etcd operator is failing to reconcile some clusters',
-    silent: {
+    harmless: {
       'etcd_operator_passes_total{outcome="failed"}': '0x9 1x30',
       'etcd_operator_passes_total{outcome="done"}': '0+9x30',
     },
@@ -189,14 +189,14 @@ const cases: readonly Case[] = [
     problem: { etcd_operator_vetoed_steps_total: '0x9 1x20' },
     firesAfter: 0,
     summary: 'The etcd operator blocked a step that would have violated a safety invariant',
-    silent: { etcd_operator_vetoed_steps_total: '0x30' },
+    harmless: { etcd_operator_vetoed_steps_total: '0x30' },
   },
   {
     alert: 'EtcdOperatorBusy',
     problem: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="others"}': '0x9 45x20' },
     firesAfter: 10,
     summary: 'An etcd cluster has been waiting 45s to be reconciled',
-    silent: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="own"}': '45x30' },
+    harmless: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="own"}': '45x30' },
   },
 ];
 
@@ -205,7 +205,7 @@ const operatorRuns: Series = { 'etcd_operator_leads{pod="a"}': '1x99' };
 
 const seriesOf = (series: Series) => Object.entries(series).map(([name, values]) => ({ series: name, values }));
 
-const BEGINS = 10;
+const PROBLEM_START_MINUTE = 10;
 
 const firing = ({ alert, problem, firesAfter, summary, labels }: Case) => {
   const rule = rules.get(alert);
@@ -217,14 +217,16 @@ const firing = ({ alert, problem, firesAfter, summary, labels }: Case) => {
     interval: '1m',
     input_series: seriesOf(problem),
     alert_rule_test: [
-      { eval_time: `${BEGINS - 1}m`, alertname: alert, exp_alerts: [] },
-      ...(firesAfter > 0 ? [{ eval_time: `${BEGINS + firesAfter - 1}m`, alertname: alert, exp_alerts: [] }] : []),
-      { eval_time: `${BEGINS + firesAfter}m`, alertname: alert, exp_alerts: [expected] },
+      { eval_time: `${PROBLEM_START_MINUTE - 1}m`, alertname: alert, exp_alerts: [] },
+      ...(firesAfter > 0
+        ? [{ eval_time: `${PROBLEM_START_MINUTE + firesAfter - 1}m`, alertname: alert, exp_alerts: [] }]
+        : []),
+      { eval_time: `${PROBLEM_START_MINUTE + firesAfter}m`, alertname: alert, exp_alerts: [expected] },
     ],
   };
 };
 
-const silent = ({ alert, silent: series }: Case) => ({
+const notFiring = ({ alert, harmless: series }: Case) => ({
   interval: '1m',
   input_series: seriesOf(alert === 'EtcdOperatorAbsent' ? series : { ...operatorRuns, ...series }),
   // No alert may fire at any of these times.
@@ -255,17 +257,17 @@ describe('the alert rules', () => {
     const wanted = [...rules.values()].flatMap(({ expr }) => expr.match(/\betcd_(?!cluster\b|operator_)\w+/g) ?? []);
     assert.equal(wanted.length, 3);
     await using bench = await EtcdWorkbench.open();
-    const place = await freePlace('a');
+    const place = await freeAddress('a');
     const start = { initialCluster: [place], state: 'new', token: 'alerts' } as const;
-    const config = configOf(versions.etcd, place, bench.path('a', 'data'), start);
+    const config = buildConfig(versions.etcd, place, bench.path('a', 'data'), start);
     const member = await bench.start(versions.etcd, 'a', etcdConfigFile(config));
-    await member.saw(/ready to serve client requests/);
+    await member.waitForLine(/ready to serve client requests/);
     const text = await (await fetch(`${place.metricsURL}/metrics`)).text();
     for (const name of wanted) assert.match(text, new RegExp(`^${name}\\b`, 'm'));
   });
 
   for (const each of cases) {
     test(`${each.alert} fires ${each.firesAfter} min after the problem starts, and not for similar harmless series`, () =>
-      promtool([firing(each), silent(each)]));
+      promtool([firing(each), notFiring(each)]));
   }
 });

@@ -18,7 +18,7 @@ const OFFLINE_FLAGS = [
 ];
 
 /** Generous, because other tests may be using all CPUs. */
-export const PATIENCE_MS = 120_000;
+export const BROWSER_TIMEOUT_MS = 120_000;
 
 export const startBrowser = async (): Promise<Browser> => {
   await ensureProgram('chromium', 'chromium', console.log);
@@ -27,11 +27,15 @@ export const startBrowser = async (): Promise<Browser> => {
 };
 
 /** `wrong` collects cross-origin requests, uncaught errors and console messages. */
-export type Opened = { readonly page: Page; readonly wrong: readonly string[] };
+export type OpenedPage = { readonly page: Page; readonly problems: readonly string[] };
 
-export const openIn = async (browser: Browser, address: string, options: BrowserContextOptions): Promise<Opened> => {
+export const openPage = async (
+  browser: Browser,
+  address: string,
+  options: BrowserContextOptions,
+): Promise<OpenedPage> => {
   const context = await browser.newContext(options);
-  context.setDefaultTimeout(PATIENCE_MS);
+  context.setDefaultTimeout(BROWSER_TIMEOUT_MS);
   const page = await context.newPage();
   const wrong: string[] = [];
   const { origin } = new URL(address);
@@ -42,10 +46,10 @@ export const openIn = async (browser: Browser, address: string, options: Browser
   page.on('console', (message) => wrong.push(`console: ${message.text()}`));
   page.on('pageerror', (error) => wrong.push(`uncaught error: ${error.message}`));
   await page.goto(address);
-  return { page, wrong };
+  return { page, problems: wrong };
 };
 
-export const barriers = async (page: Page): Promise<string[]> => {
+export const axeViolations = async (page: Page): Promise<string[]> => {
   await page.evaluate(await readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
   const { violations } = (await page.evaluate('axe.run()')) as AxeResults;
   return violations.flatMap(({ id, nodes }) =>
@@ -57,7 +61,7 @@ export const isTooWide = (page: Page): Promise<boolean> =>
   page.evaluate('document.documentElement.scrollWidth > document.documentElement.clientWidth');
 
 /** Reads the URL that `kubectl etcd ui` prints on startup. */
-export const addressFrom = async ({ stdout }: ChildProcess): Promise<string> => {
+export const readPageUrl = async ({ stdout }: ChildProcess): Promise<string> => {
   assert.ok(stdout);
   const [output] = await once(stdout, 'data');
   return /http:\S+/.exec(String(output))?.[0] ?? assert.fail(`no URL in ${output}`);

@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import { describe, test } from 'node:test';
 import {
-  type Authority,
+  type CertificateAuthority,
+  type CertificateOptions,
   CLIENT_AUTH,
   extension,
   type Identity,
@@ -13,7 +14,6 @@ import {
   SERVER_AUTH,
   sequence,
   tlv,
-  type Wish,
 } from '../../functions/server/certificates.fixture.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { normalizedKeyPair, readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
@@ -24,7 +24,7 @@ import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { tlsSecret } from '../e2e/own-secrets.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
 
 const HOST = 'member.demo.team-a.svc';
 const HOUR = 3_600_000;
@@ -34,15 +34,18 @@ type Bundle = Identity & { readonly ca: string };
 let chains = 0;
 
 /** A client certificate issued by an intermediate CA, with only the root in `ca.crt`. */
-const chain = (of: Partial<Record<'root' | 'intermediate' | 'leaf', Partial<Wish>>> = {}): Bundle => {
+const chain = (of: Partial<Record<'root' | 'intermediate' | 'leaf', Partial<CertificateOptions>>> = {}): Bundle => {
   chains += 1;
-  const root = issue({ subject: `root ${chains}`, authority: true, ...of.root });
-  const intermediate = issue({ subject: `team ${chains}`, issuer: root, authority: true, ...of.intermediate });
+  const root = issue({ subject: `root ${chains}`, isCA: true, ...of.root });
+  const intermediate = issue({ subject: `team ${chains}`, issuer: root, isCA: true, ...of.intermediate });
   const leaf = issue({ subject: 'client', issuer: intermediate, usages: [CLIENT_AUTH], ...of.leaf });
   return { certificate: leaf.certificate + intermediate.certificate, key: leaf.key, ca: root.certificate };
 };
 
-const signedBy = (issuer: Authority, ca: string): Bundle => ({ ...issue({ subject: 'client', issuer }), ca });
+const signedBy = (issuer: CertificateAuthority, ca: string): Bundle => ({
+  ...issue({ subject: 'client', issuer }),
+  ca,
+});
 
 const constrained = (which: 0xa0 | 0xa1, name: Buffer, dnsNames: string[]): Bundle =>
   chain({
@@ -53,10 +56,10 @@ const dns = (name: string): Buffer => tlv(0x82, Buffer.from(name));
 const TEN_SLASH_EIGHT = tlv(0x87, Buffer.from([10, 0, 0, 0, 255, 0, 0, 0]));
 const unknownExtension = (critical: boolean): Buffer => extension('1.3.6.1.4.1.99999.1', critical, sequence());
 
-const team = issue({ subject: 'team', issuer: issue({ subject: 'offline', authority: true }), authority: true });
-const expired = issue({ subject: 'renewed', authority: true, notBefore: -2 * HOUR, notAfter: -HOUR });
-const renewed = issue({ subject: 'renewed', authority: true, privateKey: expired.privateKey });
-const upperCase = issue({ subject: 'CASE', authority: true });
+const team = issue({ subject: 'team', issuer: issue({ subject: 'offline', isCA: true }), isCA: true });
+const expired = issue({ subject: 'renewed', isCA: true, notBefore: -2 * HOUR, notAfter: -HOUR });
+const renewed = issue({ subject: 'renewed', isCA: true, privateKey: expired.privateKey });
+const upperCase = issue({ subject: 'CASE', isCA: true });
 const pinned = issue({ subject: 'pinned' });
 const explicit = generateKeyPairSync('ec', { namedCurve: 'P-256', paramEncoding: 'explicit' }).privateKey;
 
@@ -73,12 +76,12 @@ const ACCEPTED: Readonly<Record<string, Bundle>> = {
   'an Ed25519 key': chain({ leaf: { privateKey: generateKeyPairSync('ed25519').privateKey } }),
 };
 
-const REFUSED: Readonly<Record<string, readonly [Bundle, RegExp]>> = {
+const REJECTED: Readonly<Record<string, readonly [Bundle, RegExp]>> = {
   'a SHA-1 signature': [chain({ leaf: { sha1: true } }), /such as SHA-1/],
   'an intermediate CA that is signed with SHA-1': [chain({ intermediate: { sha1: true } }), /team.*such as SHA-1/],
   'a negative serial number': [chain({ leaf: { negativeSerial: true } }), /negative serial/],
-  'an intermediate that is not a CA': [chain({ intermediate: { authority: false } }), /CA:TRUE/],
-  'a root that is not a CA': [chain({ root: { authority: false } }), /CA:TRUE/],
+  'an intermediate that is not a CA': [chain({ intermediate: { isCA: false } }), /CA:TRUE/],
+  'a root that is not a CA': [chain({ root: { isCA: false } }), /CA:TRUE/],
   'a chain that is too long for its root': [chain({ root: { pathLength: 0 } }), /only 0 intermediate/],
   'an unknown critical extension': [chain({ leaf: { extensions: [unknownExtension(true)] } }), /critical extension/],
   'a duplicate extension': [
@@ -102,7 +105,7 @@ const REFUSED: Readonly<Record<string, readonly [Bundle, RegExp]>> = {
   'explicit curve parameters': [chain({ intermediate: { privateKey: explicit } }), /explicit curve parameters/],
 };
 
-const problemOf = ({ ca, ...identity }: Bundle): string | undefined => {
+const findProblem = ({ ca, ...identity }: Bundle): string | undefined => {
   const secret = known(readTlsSecret(tlsSecret('own', identity, ca)));
   const certificate = { role: 'client', secretName: 'own', secret, inUse: known(undefined) } as const;
   return certificateProblem(certificate, 'demo', 'team-a', Date.now())?.message;
@@ -135,7 +138,7 @@ const writeKeyPair = async (bench: EtcdWorkbench, { certificate, key }: Identity
 
 /** With `ca`, the member requires client certificates. */
 const start = async (bench: EtcdWorkbench, version: string, ca?: string) => {
-  const plain = await freePlace('m0');
+  const plain = await freeAddress('m0');
   const place = { ...plain, clientURL: plain.clientURL.replace('http:', 'https:') };
   await writeKeyPair(bench, server);
   await bench.write(ca ?? '', 'm0', 'ca.crt');
@@ -145,7 +148,7 @@ const start = async (bench: EtcdWorkbench, version: string, ca?: string) => {
     ...(ca === undefined ? {} : { trustedCAFile: bench.path('m0', 'ca.crt') }),
     clientCertAuth: ca !== undefined,
   };
-  const config = configOf(version, place, bench.path('m0', 'data'), {
+  const config = buildConfig(version, place, bench.path('m0', 'data'), {
     token: 'contract',
     state: 'new',
     initialCluster: [place],
@@ -182,10 +185,10 @@ const connectTo = async (url: string): Promise<string> => {
 
 describe('the controller', () => {
   for (const [name, bundle] of Object.entries(ACCEPTED)) {
-    test(`accepts ${name}`, () => assert.equal(problemOf(bundle), undefined));
+    test(`accepts ${name}`, () => assert.equal(findProblem(bundle), undefined));
   }
-  for (const [name, [bundle, message]] of Object.entries(REFUSED)) {
-    test(`rejects ${name}`, () => assert.match(problemOf(bundle) ?? 'accepted', message));
+  for (const [name, [bundle, message]] of Object.entries(REJECTED)) {
+    test(`rejects ${name}`, () => assert.match(findProblem(bundle) ?? 'accepted', message));
   }
 });
 
@@ -195,10 +198,10 @@ for (const version of memberEtcdVersions) {
       await using bench = await EtcdWorkbench.open();
       const all = [
         ...Object.entries(ACCEPTED),
-        ...Object.entries(REFUSED).map(([name, [one]]) => [name, one] as const),
+        ...Object.entries(REJECTED).map(([name, [one]]) => [name, one] as const),
       ];
       const { url, etcd } = await start(bench, version, all.map(([, { ca }]) => ca).join(''));
-      await etcd.saw(/serving client traffic/);
+      await etcd.waitForLine(/serving client traffic/);
       const accepted: string[] = [];
       for (const [name, bundle] of all) if (await isAcceptedAt(url, bundle)) accepted.push(name);
       assert.deepEqual(accepted, Object.keys(ACCEPTED));
@@ -207,7 +210,7 @@ for (const version of memberEtcdVersions) {
     test('rejects new connections while a PEM file is malformed, and accepts them once it is normalized', async () => {
       await using bench = await EtcdWorkbench.open();
       const { url, etcd } = await start(bench, version);
-      await etcd.saw(/serving client traffic/);
+      await etcd.waitForLine(/serving client traffic/);
       for (const [name, identity] of Object.entries(MALFORMED)) {
         await writeKeyPair(bench, identity);
         assert.equal(await connectTo(url), 'TlsRefused: tlsv1 alert internal error', name);
@@ -222,11 +225,11 @@ for (const version of memberEtcdVersions) {
 
     test('fails to start with an unparsable CA, even an unused one, so the controller rejects it', async () => {
       const bundle = chain();
-      const ca = bundle.ca + issue({ subject: 'unused', authority: true, negativeSerial: true }).certificate;
-      assert.match(problemOf({ ...bundle, ca }) ?? 'accepted', /ca\.crt.*unused.*negative serial/);
+      const ca = bundle.ca + issue({ subject: 'unused', isCA: true, negativeSerial: true }).certificate;
+      assert.match(findProblem({ ...bundle, ca }) ?? 'accepted', /ca\.crt.*unused.*negative serial/);
       await using bench = await EtcdWorkbench.open();
       const { etcd } = await start(bench, version, ca);
-      assert.match((await etcd.ended).terminationMessage, /negative serial number/);
+      assert.match((await etcd.exited).terminationMessage, /negative serial number/);
     });
   });
 }

@@ -14,7 +14,7 @@ import {
   type EtcdConfig,
   etcdConfigFile,
   etcdMinor,
-  everyAddress,
+  listenURL,
   lockedConfig,
 } from '../../runtime/core/pods/etcd-config.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
@@ -24,10 +24,10 @@ import { EtcdWorkbench } from './etcd-process.ts';
 type Keys = Record<string, unknown>;
 
 /** A value of the wrong type: a map for a string or list, and a string for anything else. */
-const wrong = (value: unknown): unknown =>
+const wrongTypeFor = (value: unknown): unknown =>
   typeof value === 'string' || Array.isArray(value) ? { no: 'thing' } : 'no such thing';
 
-const full = async (version: string, dataDir: string): Promise<EtcdConfig & { metricsURL: string }> => {
+const fullConfig = async (version: string, dataDir: string): Promise<EtcdConfig & { metricsURL: string }> => {
   const minor = etcdMinor(version);
   assert.ok(minor !== undefined);
   const [peer = 0, client = 0, metrics = 0] = await freePorts(3);
@@ -39,7 +39,7 @@ const full = async (version: string, dataDir: string): Promise<EtcdConfig & { me
     peerURL,
     clientURL: `http://127.0.0.1:${client}`,
     metricsURL: `http://127.0.0.1:${metrics}`,
-    listen: { peer: everyAddress(peer), client: everyAddress(client), metrics: everyAddress(metrics) },
+    listen: { peer: listenURL(peer), client: listenURL(client), metrics: listenURL(metrics) },
     initialCluster: [{ name: 'blue-0-a', peerURL }],
     initialClusterState: 'new',
     initialClusterToken: 'uid-1',
@@ -69,24 +69,24 @@ for (const version of memberEtcdVersions) {
         clientCertAuth: true,
         allowedName: 'demo.ns.svc',
       };
-      const config = await full(version, bench.path('data'));
+      const config = await fullConfig(version, bench.path('data'));
       const every = parse(
         etcdConfigFile({ ...config, clientTls: files, peerTls: files, forceNewCluster: true }),
       ) as Keys;
 
       const broken: [string, Keys][] = [];
       for (const [key, value] of Object.entries(every)) {
-        broken.push([key, { ...every, [key]: wrong(value) }]);
+        broken.push([key, { ...every, [key]: wrongTypeFor(value) }]);
         if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
           for (const [inner, innerValue] of Object.entries(value)) {
-            broken.push([inner, { ...every, [key]: { ...value, [inner]: wrong(innerValue) } }]);
+            broken.push([inner, { ...every, [key]: { ...value, [inner]: wrongTypeFor(innerValue) } }]);
           }
         }
       }
       assert.ok(broken.length > 20);
       for (const [key, file] of broken) {
         const member = await bench.start(version, 'probe', stringify(file));
-        const { exitCode } = await member.ended;
+        const { exitCode } = await member.exited;
         assert.notEqual(exitCode, 0, key);
         assert.match(
           member.output(),
@@ -98,18 +98,18 @@ for (const version of memberEtcdVersions) {
 
     test('ignores an unknown key, which is why the test above uses values of the wrong type', async () => {
       await using bench = await EtcdWorkbench.open();
-      const config = await full(version, bench.path('data'));
+      const config = await fullConfig(version, bench.path('data'));
       const member = await bench.start(version, 'a', `${etcdConfigFile(config)}no-such-key: {"no": "thing"}\n`);
-      await member.saw(/ready to serve client requests/);
+      await member.waitForLine(/ready to serve client requests/);
       await member.stop();
     });
 
     test('uses every value of the file, and listens on IPv4 and IPv6', async () => {
       await using bench = await EtcdWorkbench.open();
-      const config = await full(version, bench.path('data'));
+      const config = await fullConfig(version, bench.path('data'));
       const member = await bench.start(version, 'a', etcdConfigFile(config));
-      await member.saw(/ready to serve client requests/);
-      const started = JSON.parse(await member.saw(/"msg":"starting an etcd server"/)) as Keys;
+      await member.waitForLine(/ready to serve client requests/);
+      const started = JSON.parse(await member.waitForLine(/"msg":"starting an etcd server"/)) as Keys;
       const expected: Keys = {
         name: 'blue-0-a',
         'data-dir': bench.path('data'),
@@ -149,28 +149,28 @@ for (const version of memberEtcdVersions) {
       // etcd only checks for corruption when it starts on existing data. The locked configuration must also start on
       // this data.
       const again = await bench.start(version, 'a', etcdConfigFile(lockedConfig(config)));
-      await again.saw(/starting initial corruption check/);
-      await again.saw(/ready to serve client requests/);
+      await again.waitForLine(/starting initial corruption check/);
+      await again.waitForLine(/ready to serve client requests/);
       await again.stop();
       const without = await bench.start(
         version,
         'a',
         etcdConfigFile(lockedConfig({ ...config, initialCorruptCheck: false })),
       );
-      await without.saw(/ready to serve client requests/);
+      await without.waitForLine(/ready to serve client requests/);
       assert.doesNotMatch(without.output(), /starting initial corruption check/);
       await without.stop();
     });
 
     test("keeps etcd's defaults if the spec sets no options", async () => {
       await using bench = await EtcdWorkbench.open();
-      const { options, ...config } = await full(version, bench.path('data'));
+      const { options, ...config } = await fullConfig(version, bench.path('data'));
       assert.ok(options !== undefined);
       const member = await bench.start(version, 'a', etcdConfigFile(config));
-      const started = JSON.parse(await member.saw(/"msg":"starting an etcd server"/)) as Keys;
+      const started = JSON.parse(await member.waitForLine(/"msg":"starting an etcd server"/)) as Keys;
       assert.equal(started['quota-backend-bytes'], 2_147_483_648);
       assert.equal(started['auto-compaction-interval'], '0s');
-      assert.equal(started['max-request-bytes'], ETCD_OPTIONS.maxRequestBytes.sameAsAbsent);
+      assert.equal(started['max-request-bytes'], ETCD_OPTIONS.maxRequestBytes.defaultValue);
       await member.stop('SIGKILL');
     });
   });

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
-import { accepts, configEntry, duration, ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
+import { configEntry, duration, ETCD_OPTIONS, type EtcdOption, isValidOptionValue } from '../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
 import { minorOf } from '../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
@@ -14,16 +14,16 @@ import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
-import { eventually } from './patience.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
+import { eventually } from './eventually.ts';
 
 /** Starts a single-member cluster and waits until it serves. */
 async function startMember(version: string, settings: Partial<EtcdConfig> = {}, extraLines = '') {
   await using stack = new AsyncDisposableStack();
   const bench = stack.use(await EtcdWorkbench.open());
-  const place = await freePlace('a');
+  const place = await freeAddress('a');
   const bootstrap = { state: 'new', token: 'options', initialCluster: [place] } as const;
-  const config = { ...configOf(version, place, bench.path('data'), bootstrap), ...settings };
+  const config = { ...buildConfig(version, place, bench.path('data'), bootstrap), ...settings };
   const etcd = await bench.start(version, 'a', etcdConfigFile(config) + extraLines);
   const clients = stack.adopt(createEtcdClients(), (opened) => opened.close());
   const client = clients.at({ url: place.clientURL });
@@ -39,7 +39,7 @@ async function startMember(version: string, settings: Partial<EtcdConfig> = {}, 
 type Member = Awaited<ReturnType<typeof startMember>>;
 
 /** The first value for which `request` fails with `refusal`, or undefined if etcd accepts all of them. */
-async function firstRefused(
+async function firstRejected(
   values: readonly number[],
   refusal: RegExp,
   request: (value: number) => Promise<unknown>,
@@ -60,7 +60,7 @@ async function firstRefused(
  * means hours.
  */
 async function reportedCompaction({ etcd }: Member): Promise<string> {
-  const report = JSON.parse(await etcd.saw(/"msg":"starting an etcd server"/)) as Record<string, string>;
+  const report = JSON.parse(await etcd.waitForLine(/"msg":"starting an etcd server"/)) as Record<string, string>;
   const interval = report['auto-compaction-interval'];
   return interval === '0s' ? 'off' : `${report['auto-compaction-mode']} ${interval}`;
 }
@@ -78,7 +78,7 @@ const MIB = 1024 * KIB;
 const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
   quotaBackendBytes: {
     observe: async ({ client, place }) => {
-      const refused = await firstRefused([100 * KIB, 1200 * KIB], /NoSpace/, (size) =>
+      const refused = await firstRejected([100 * KIB, 1200 * KIB], /NoSpace/, (size) =>
         client.put('quota', Buffer.alloc(size)),
       );
       const { quotaBackendBytes } = await createEtcdHealthProbe().metrics(place.metricsURL);
@@ -103,14 +103,14 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
     observe: async ({ client, etcd }) => {
       for (let i = 0; i < 30; i += 1) await client.put('count', `${i}`);
       // etcd 3.6 also saves a snapshot when it sets the cluster version, but at an index below 10.
-      await etcd.saw(/"msg":"saved snapshot[^"]*".*"snapshot-index":[23]\d\b/);
+      await etcd.waitForLine(/"msg":"saved snapshot[^"]*".*"snapshot-index":[23]\d\b/);
       return 'raft snapshot saved';
     },
     cases: [[{ snapshotCount: 10 }, 'raft snapshot saved']],
   },
   maxRequestBytes: {
     observe: ({ client }) =>
-      firstRefused([63 * KIB, 65 * KIB, 1535 * KIB, 1537 * KIB, 3 * MIB - KIB, 3 * MIB + KIB], /too large/, (size) =>
+      firstRejected([63 * KIB, 65 * KIB, 1535 * KIB, 1537 * KIB, 3 * MIB - KIB, 3 * MIB + KIB], /too large/, (size) =>
         client.put('large', Buffer.alloc(size)),
       ),
     cases: [
@@ -121,7 +121,7 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
   logLevel: {
     observe: async ({ etcd }) => {
       // Every start warns that the simple tokens are not signed.
-      await etcd.saw(/^\{"level":"warn"/);
+      await etcd.waitForLine(/^\{"level":"warn"/);
       return ['debug', 'info', 'warn'].find((level) => etcd.output().includes(`{"level":"${level}"`));
     },
     cases: [
@@ -136,7 +136,7 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
   },
   maxTxnOps: {
     observe: ({ admin }) =>
-      firstRefused([3, 4, 128, 129, 200, 201], /too many operations/, (length) =>
+      firstRejected([3, 4, 128, 129, 200, 201], /too many operations/, (length) =>
         admin.kv.txn({
           success: Array.from({ length }, (_, i) => ({ request_put: { key: Buffer.from(`txn-${i}`) } })),
         }),
@@ -150,8 +150,8 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
 
 /** The values that the operator treats as equal to an unset option, so that setting them restarts no member. */
 const DEFAULTS: EtcdMemberOptions = Object.fromEntries(
-  Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, { sameAsAbsent }]) =>
-    sameAsAbsent === undefined ? [] : [[name, sameAsAbsent]],
+  Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, { defaultValue }]) =>
+    defaultValue === undefined ? [] : [[name, defaultValue]],
   ),
 );
 
@@ -183,7 +183,7 @@ for (const version of memberEtcdVersions) {
         ...duration('watchProgressNotifyInterval', 'Interval between progress notifications.'),
       };
       assert.deepEqual(
-        ['200ms', '1h30m', '5', '5x'].map((value) => accepts(option, value)),
+        ['200ms', '1h30m', '5', '5x'].map((value) => isValidOptionValue(option, value)),
         [true, true, false, false],
       );
       const [key, value] = configEntry(option, '200ms', minorOf(version));
@@ -225,7 +225,7 @@ for (const version of memberEtcdVersions) {
       await using member = await startMember(version);
       const { bench, config, client } = member;
       await client.put('key', 'kept');
-      await client.memberAddLearner([(await freePlace('b')).peerURL]);
+      await client.memberAddLearner([(await freeAddress('b')).peerURL]);
       await member.etcd.stop();
       await bench.start(version, 'a', etcdConfigFile({ ...lockedConfig(config), forceNewCluster: true }));
       const { members } = await eventually(() => client.memberList({ linearizable: true }));
@@ -239,7 +239,7 @@ for (const version of memberEtcdVersions) {
     test('strict-reconfig-check rejects a new voter that would break quorum', async () => {
       await using member = await startMember(version);
       const add = async (name: string) =>
-        member.admin.cluster.memberAdd({ peerURLs: [(await freePlace(name)).peerURL] });
+        member.admin.cluster.memberAdd({ peerURLs: [(await freeAddress(name)).peerURL] });
       // etcd makes an exception for the second member.
       await add('b');
       await assert.rejects(add('c'), /not enough started members/);

@@ -22,7 +22,7 @@ export const etcdBinary = async (version: string): Promise<string> => {
   return ensureEtcd(version);
 };
 
-export type Ended = {
+export type EtcdExit = {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
   /** The text that the Pod's status would show: the last 80 lines of the output, and at most 2048 bytes. */
@@ -31,15 +31,15 @@ export type Ended = {
 
 export type EtcdProcess = {
   readonly pid: number;
-  readonly ended: Promise<Ended>;
+  readonly exited: Promise<EtcdExit>;
   /** Everything that the process has printed so far. */
   output(): string;
   /** Resolves with the first matching line. Rejects if the process exits or the timeout expires first. */
-  saw(pattern: RegExp, withinMs?: number): Promise<string>;
+  waitForLine(pattern: RegExp, withinMs?: number): Promise<string>;
   /** Stops the process with SIGSTOP, and resolves when all of its threads have stopped. */
   freeze(withinMs?: number): Promise<void>;
   thaw(): void;
-  stop(signal?: NodeJS.Signals): Promise<Ended>;
+  stop(signal?: NodeJS.Signals): Promise<EtcdExit>;
 };
 
 const TERMINATION_BYTES = 2048;
@@ -82,11 +82,11 @@ export class EtcdWorkbench implements AsyncDisposable {
     const watchers = new Set<() => void>();
     const onText = (piece: Buffer) => {
       text += piece.toString('utf8');
-      for (const look of watchers) look();
+      for (const check of watchers) check();
     };
     child.stdout.on('data', onText);
     child.stderr.on('data', onText);
-    const ended = once(child, 'close').then(([exitCode, signal]: unknown[]): Ended => {
+    const ended = once(child, 'close').then(([exitCode, signal]: unknown[]): EtcdExit => {
       this.#children.delete(child);
       return {
         exitCode: exitCode as number | null,
@@ -97,25 +97,25 @@ export class EtcdWorkbench implements AsyncDisposable {
 
     return {
       pid,
-      ended,
+      exited: ended,
       output: () => text,
-      saw: (pattern, withinMs = 20_000) =>
+      waitForLine: (pattern, withinMs = 20_000) =>
         new Promise((resolve, reject) => {
           const finish = (settle: () => void) => {
-            watchers.delete(look);
+            watchers.delete(check);
             clearTimeout(timer);
             settle();
           };
-          const look = () => {
+          const check = () => {
             const line = text.split('\n').find((candidate) => pattern.test(candidate));
             if (line !== undefined) finish(() => resolve(line));
           };
           const fail = (why: string) =>
             finish(() => reject(new Error(`${name} ${why} without printing ${pattern}:\n${text.slice(-4000)}`)));
           const timer = setTimeout(() => fail(`ran for ${withinMs} ms`), withinMs);
-          watchers.add(look);
+          watchers.add(check);
           void ended.then(() => fail('exited'));
-          look();
+          check();
         }),
       freeze: (withinMs) => freeze(pid, withinMs),
       thaw: () => {

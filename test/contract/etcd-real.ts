@@ -5,13 +5,18 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import { type EtcdConfig, etcdConfigFile, etcdMinor } from '../../runtime/core/pods/etcd-config.ts';
 import { freePorts } from '../free-ports.ts';
-import type { EtcdLab, EtcdUnderTest, Place, Start } from './etcd-lab.ts';
+import type { EtcdLab, EtcdUnderTest, MemberAddress, StartOptions } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 
 /** etcd only allows membership changes once the members have been connected for this long. */
 const HEALTH_INTERVAL_MS = 5_000;
 
-export const configOf = (version: string, place: Place, dataDir: string, start: Start): EtcdConfig => {
+export const buildConfig = (
+  version: string,
+  place: MemberAddress,
+  dataDir: string,
+  start: StartOptions,
+): EtcdConfig => {
   const minor = etcdMinor(version);
   if (minor === undefined) throw new TypeError(`no configuration format for etcd ${version}`);
   return {
@@ -28,7 +33,7 @@ export const configOf = (version: string, place: Place, dataDir: string, start: 
 };
 
 /** Member URLs on free loopback ports. */
-export const freePlace = async (name: string): Promise<Place> => {
+export const freeAddress = async (name: string): Promise<MemberAddress> => {
   const [peer, client, metrics] = await freePorts(3);
   return {
     name,
@@ -48,12 +53,16 @@ export const realEtcd = (version: string): EtcdUnderTest => ({
     const processes = new Map<string, EtcdProcess>();
     let lastStart = 0;
 
-    const processOf = (place: Place): EtcdProcess => {
+    const processOf = (place: MemberAddress): EtcdProcess => {
       const found = processes.get(place.name);
       if (found === undefined) throw new TypeError(`${place.name} was never started`);
       return found;
     };
-    const withAdmin = async (place: Place, password: string | undefined, work: (admin: Etcd3) => Promise<unknown>) => {
+    const withAdmin = async (
+      place: MemberAddress,
+      password: string | undefined,
+      work: (admin: Etcd3) => Promise<unknown>,
+    ) => {
       const admin = new Etcd3({
         hosts: place.clientURL,
         ...(password === undefined ? {} : { auth: { username: 'root', password } }),
@@ -68,15 +77,15 @@ export const realEtcd = (version: string): EtcdUnderTest => ({
     return {
       clients,
       probe: createEtcdHealthProbe(),
-      place: async (name) => {
-        return freePlace(name);
+      allocateAddress: async (name) => {
+        return freeAddress(name);
       },
       run: async (place, start) => {
-        const config = configOf(version, place, bench.path(place.name, 'data'), start);
+        const config = buildConfig(version, place, bench.path(place.name, 'data'), start);
         processes.set(place.name, await bench.start(version, place.name, etcdConfigFile(config)));
         lastStart = Date.now();
       },
-      ended: async (place) => processOf(place).ended,
+      exited: async (place) => processOf(place).exited,
       kill: async (place) => {
         await processOf(place).stop('SIGKILL');
       },
@@ -105,7 +114,7 @@ export const realEtcd = (version: string): EtcdUnderTest => ({
           await admin.auth.authEnable();
         }),
       disableAuth: (place, password) => withAdmin(place, password, (admin) => admin.auth.authDisable()),
-      matureConnections: async () => {
+      waitForStableConnections: async () => {
         // etcd does not expose the age of its connections, and probing with a membership change would interfere with
         // the test.
         await delay(Math.max(0, lastStart + HEALTH_INTERVAL_MS + 1_500 - Date.now()));

@@ -1,14 +1,14 @@
 /** Tests what upgrades and downgrades rely on (runtime/core/updates), for each pair of adjacent minor versions of real etcd. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { minorOf, upgradeRefusal } from '../../api/upgrade-path.ts';
+import { minorOf, validateVersionChange } from '../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
-import { eventually } from './patience.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
+import { eventually } from './eventually.ts';
 
 const pairs = memberEtcdVersions.flatMap((older, i) => {
   const newer = memberEtcdVersions[i + 1];
@@ -19,10 +19,10 @@ const pairs = memberEtcdVersions.flatMap((older, i) => {
 async function openMember() {
   const bench = await EtcdWorkbench.open();
   const clients = createEtcdClients();
-  const place = await freePlace('a');
+  const place = await freeAddress('a');
   const client = clients.at({ url: place.clientURL });
   const config = (version: string) =>
-    configOf(version, place, bench.path('data'), { state: 'new', token: 'versions', initialCluster: [place] });
+    buildConfig(version, place, bench.path('data'), { state: 'new', token: 'versions', initialCluster: [place] });
   return {
     client,
     bootstrap: (version: string) => bench.start(version, 'a', etcdConfigFile(config(version))),
@@ -45,11 +45,14 @@ async function openMember() {
 describe('etcd minor versions', { concurrency: true }, () => {
   for (const [older, newer] of pairs) {
     test(`${older} is upgraded to ${newer} and downgraded again, and keeps its data`, async () => {
-      assert.deepEqual([upgradeRefusal(older, newer), upgradeRefusal(newer, older)], [undefined, undefined]);
+      assert.deepEqual(
+        [validateVersionChange(older, newer), validateVersionChange(newer, older)],
+        [undefined, undefined],
+      );
       await using member = await openMember();
       const { client } = member;
       const first = await member.bootstrap(older);
-      await first.saw(/set initial cluster version/);
+      await first.waitForLine(/set initial cluster version/);
       await eventually(() => client.put('before', 'the upgrade'));
       await first.stop();
 
@@ -81,7 +84,7 @@ describe('etcd minor versions', { concurrency: true }, () => {
       const first = await member.bootstrap(newer);
       await member.reports(newer);
       await first.stop();
-      const { exitCode, terminationMessage } = await (await member.restart(older)).ended;
+      const { exitCode, terminationMessage } = await (await member.restart(older)).exited;
       assert.ok(exitCode !== null);
       // A Pod has a termination message only if its container failed.
       const message = exitCode === 0 ? undefined : terminationMessage;

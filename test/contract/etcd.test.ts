@@ -17,16 +17,16 @@ import {
 } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { fakeEtcd } from './etcd-fake.ts';
-import type { EtcdLab, EtcdUnderTest, Place, Start } from './etcd-lab.ts';
+import type { EtcdLab, EtcdUnderTest, MemberAddress, StartOptions } from './etcd-lab.ts';
 import { realEtcd } from './etcd-real.ts';
-import { eventually } from './patience.ts';
+import { eventually } from './eventually.ts';
 
 const implementations: readonly EtcdUnderTest[] = [
   ...memberEtcdVersions.map(fakeEtcd),
   ...memberEtcdVersions.map(realEtcd),
 ];
 
-const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
+const catchEtcdError = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
     () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
@@ -35,8 +35,8 @@ const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
   return failure;
 };
 
-const refuses = async (call: Promise<unknown>, ...reasons: EtcdErrorReason[]): Promise<EtcdError> => {
-  const fault = await faultOf(call);
+const assertFailsWith = async (call: Promise<unknown>, ...reasons: EtcdErrorReason[]): Promise<EtcdError> => {
+  const fault = await catchEtcdError(call);
   assert.ok(reasons.includes(fault.reason), `expected one of ${reasons.join(', ')}, got ${fault.message}`);
   assert.equal(fault.message.includes('\n'), false);
   return fault;
@@ -55,7 +55,7 @@ const collect = async (client: EtcdMemberClient) => {
 /** A cluster whose initial members are all voters and start with the same member list. */
 class Cluster implements AsyncDisposable {
   readonly lab: EtcdLab;
-  readonly places: Place[] = [];
+  readonly addresses: MemberAddress[] = [];
   readonly token = 'contract';
 
   private constructor(lab: EtcdLab) {
@@ -64,28 +64,29 @@ class Cluster implements AsyncDisposable {
 
   static async bootstrap(implementation: EtcdUnderTest, size: number): Promise<Cluster> {
     const cluster = new Cluster(await implementation.open());
-    for (let ordinal = 0; ordinal < size; ordinal += 1) cluster.places.push(await cluster.lab.place(`m${ordinal}`));
-    await Promise.all(cluster.places.map((place) => cluster.lab.run(place, cluster.start('new'))));
+    for (let ordinal = 0; ordinal < size; ordinal += 1)
+      cluster.addresses.push(await cluster.lab.allocateAddress(`m${ordinal}`));
+    await Promise.all(cluster.addresses.map((place) => cluster.lab.run(place, cluster.start('new'))));
     await cluster.settled();
     return cluster;
   }
 
-  start(state: Start['state'], places: readonly Place[] = this.places): Start {
-    return { state, token: this.token, initialCluster: places.map(({ name, peerURL }) => ({ name, peerURL })) };
+  start(state: StartOptions['state'], addresses: readonly MemberAddress[] = this.addresses): StartOptions {
+    return { state, token: this.token, initialCluster: addresses.map(({ name, peerURL }) => ({ name, peerURL })) };
   }
 
   /** Start options for a member that already has data: its initial cluster lists only itself. */
-  locked(place: Place): Start {
+  locked(place: MemberAddress): StartOptions {
     return this.start('existing', [place]);
   }
 
-  at(index: number): Place {
-    const place = this.places[index];
+  at(index: number): MemberAddress {
+    const place = this.addresses[index];
     assert.ok(place !== undefined);
     return place;
   }
 
-  client(place: Place): EtcdMemberClient {
+  client(place: MemberAddress): EtcdMemberClient {
     return this.lab.clients.at({ url: place.clientURL });
   }
 
@@ -93,16 +94,16 @@ class Cluster implements AsyncDisposable {
    * Waits until these members agree on a leader and every voter has published its client URLs. Members are not
    * restarted, so this fails with the termination message if one exits.
    */
-  async settled(places: readonly Place[] = this.places): Promise<readonly EtcdMemberStatus[]> {
-    const ended = places.map(async (place) => {
-      const { exitCode, terminationMessage } = await this.lab.ended(place);
+  async settled(addresses: readonly MemberAddress[] = this.addresses): Promise<readonly EtcdMemberStatus[]> {
+    const ended = addresses.map(async (place) => {
+      const { exitCode, terminationMessage } = await this.lab.exited(place);
       throw new Error(`${place.name} exited with ${exitCode}: ${terminationMessage}`);
     });
     const settled = eventually(async () => {
-      const all = await Promise.all(places.map((place) => this.client(place).status()));
+      const all = await Promise.all(addresses.map((place) => this.client(place).status()));
       const leaders = new Set(all.map(({ leaderId }) => leaderId));
       assert.ok(leaders.size === 1 && !leaders.has(undefined));
-      const [first] = places;
+      const [first] = addresses;
       assert.ok(first !== undefined);
       const { members } = await this.client(first).memberList({ linearizable: true });
       assert.ok(members.every(({ isLearner, clientURLs }) => isLearner || clientURLs.length > 0));
@@ -111,13 +112,13 @@ class Cluster implements AsyncDisposable {
     return Promise.race([settled, ...ended]);
   }
 
-  async leader(): Promise<{ place: Place; id: string }> {
+  async leader(): Promise<{ place: MemberAddress; id: string }> {
     const all = await this.settled();
     const index = all.findIndex(({ memberId, leaderId }) => memberId === leaderId);
     return { place: this.at(index), id: all[index]?.memberId ?? '' };
   }
 
-  async followers(): Promise<readonly { place: Place; id: string }[]> {
+  async followers(): Promise<readonly { place: MemberAddress; id: string }[]> {
     const all = await this.settled();
     return all.flatMap(({ memberId, leaderId }, index) =>
       memberId === leaderId ? [] : [{ place: this.at(index), id: memberId }],
@@ -139,7 +140,7 @@ for (const implementation of implementations) {
       after(() => cluster[Symbol.asyncDispose]());
 
       test('rejects adding a learner right after startup, and reports that nothing changed', async () => {
-        const fault = await refuses(
+        const fault = await assertFailsWith(
           cluster.client(cluster.at(0)).memberAddLearner(['http://127.0.0.1:9']),
           'UnhealthyCluster',
         );
@@ -154,7 +155,7 @@ for (const implementation of implementations) {
         assert.equal(new Set(all.map(({ clusterId }) => clusterId)).size, 1);
         assert.equal(new Set(all.map(({ memberId }) => memberId)).size, 3);
         const lists = await Promise.all(
-          cluster.places.map((place) => cluster.client(place).memberList({ linearizable: true })),
+          cluster.addresses.map((place) => cluster.client(place).memberList({ linearizable: true })),
         );
         for (const list of lists) assert.deepEqual(list, lists[0]);
         const [list] = lists;
@@ -204,7 +205,7 @@ for (const implementation of implementations) {
 
       test("reports quota and storage version since 3.6, although the client's proto files lack these fields", async () => {
         const older = implementation.version.startsWith('3.5.');
-        for (const place of cluster.places) {
+        for (const place of cluster.addresses) {
           await eventually(async () => {
             const { dbSizeQuota, storageVersion } = await cluster.client(place).status();
             assert.equal(dbSizeQuota, older ? undefined : 2_147_483_648n);
@@ -218,7 +219,7 @@ for (const implementation of implementations) {
         const first = await client.put('greeting', 'hello');
         const second = await client.put('greeting', Buffer.from([0, 255]));
         assert.equal(second, first + 1n);
-        for (const place of cluster.places) {
+        for (const place of cluster.addresses) {
           const found = await cluster.client(place).get('greeting');
           assert.deepEqual([...(found?.value ?? [])], [0, 255]);
           assert.equal(found?.modRevision, second);
@@ -233,8 +234,8 @@ for (const implementation of implementations) {
         const client = cluster.client(cluster.at(0));
         const revision = await client.put('hashed', '1');
         await client.put('hashed', '2');
-        await Promise.all(cluster.places.map((place) => cluster.client(place).get('hashed')));
-        const hashes = await Promise.all(cluster.places.map((place) => cluster.client(place).hashKv(revision)));
+        await Promise.all(cluster.addresses.map((place) => cluster.client(place).get('hashed')));
+        const hashes = await Promise.all(cluster.addresses.map((place) => cluster.client(place).hashKv(revision)));
         assert.equal(hashes[0]?.hashRevision, revision);
         assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
         const later = await client.hashKv(0n);
@@ -248,9 +249,9 @@ for (const implementation of implementations) {
         const present = await client.put('compacted', '2');
         await client.compact(present);
         assert.equal((await client.hashKv(0n)).compactRevision, present);
-        await refuses(client.hashKv(old - 1n), 'Compacted');
-        await refuses(client.hashKv(present + 1_000n), 'FutureRevision');
-        await refuses(client.compact(old), 'Compacted');
+        await assertFailsWith(client.hashKv(old - 1n), 'Compacted');
+        await assertFailsWith(client.hashKv(present + 1_000n), 'FutureRevision');
+        await assertFailsWith(client.compact(old), 'Compacted');
       });
 
       test('counts the keys that existed at a revision', async () => {
@@ -263,9 +264,9 @@ for (const implementation of implementations) {
         const { revision } = await client.status();
         assert.equal(await client.countKeys(revision), before);
         assert.equal(await client.countKeys(present), before + 1n);
-        await refuses(client.countKeys(revision + 1_000n), 'FutureRevision');
+        await assertFailsWith(client.countKeys(revision + 1_000n), 'FutureRevision');
         await client.compact(revision);
-        await refuses(client.countKeys(present), 'Compacted');
+        await assertFailsWith(client.countKeys(present), 'Compacted');
       });
 
       test('lists key sizes in order, one page at a time', async () => {
@@ -321,7 +322,7 @@ for (const implementation of implementations) {
 
         await cluster.lab.arm(cluster.at(0), memberId, 'NOSPACE');
         assert.deepEqual(await client.alarms(), [{ memberId, alarm: 'NOSPACE' }]);
-        await eventually(() => refuses(client.put('full', '1'), 'NoSpace'));
+        await eventually(() => assertFailsWith(client.put('full', '1'), 'NoSpace'));
         assert.ok((await client.status()).errors.some((error) => error.includes('NOSPACE')));
         await client.disarm({ memberId, alarm: 'NOSPACE' });
         assert.deepEqual(await client.alarms(), []);
@@ -329,9 +330,9 @@ for (const implementation of implementations) {
 
         await cluster.lab.arm(cluster.at(0), memberId, 'CORRUPT');
         assert.deepEqual(await client.alarms(), [{ memberId, alarm: 'CORRUPT' }]);
-        await eventually(() => refuses(client.put('corrupt', '1'), 'Corrupt'));
+        await eventually(() => assertFailsWith(client.put('corrupt', '1'), 'Corrupt'));
         await eventually(async () => {
-          for (const place of cluster.places)
+          for (const place of cluster.addresses)
             assert.equal((await cluster.lab.probe.readyz(place.metricsURL)).ok, false);
         });
         await client.disarm({ memberId, alarm: 'NOSPACE' });
@@ -345,8 +346,8 @@ for (const implementation of implementations) {
         const leader = await cluster.leader();
         const [target, other] = await cluster.followers();
         assert.ok(target !== undefined && other !== undefined);
-        await refuses(cluster.client(other.place).moveLeader(target.id), 'NotLeader');
-        await refuses(cluster.client(leader.place).moveLeader('abc'), 'BadLeaderTarget');
+        await assertFailsWith(cluster.client(other.place).moveLeader(target.id), 'NotLeader');
+        await assertFailsWith(cluster.client(leader.place).moveLeader('abc'), 'BadLeaderTarget');
         await cluster.client(leader.place).moveLeader(target.id);
         await eventually(async () => {
           for (const { leaderId } of await cluster.settled()) assert.equal(leaderId, target.id);
@@ -356,7 +357,7 @@ for (const implementation of implementations) {
       test('rejects an invalid member ID without sending a request', async () => {
         const client = cluster.client(cluster.at(0));
         for (const id of ['', '0x1', 'XYZ', '8E9E', '11112222333344445']) {
-          const fault = await refuses(client.memberRemove(id), 'InvalidRequest');
+          const fault = await assertFailsWith(client.memberRemove(id), 'InvalidRequest');
           assert.equal(fault.mayHaveHappened, false);
         }
       });
@@ -380,13 +381,13 @@ for (const implementation of implementations) {
       test('aborts a cancelled call, whether or not it has started', async () => {
         const place = cluster.at(0);
         const given = AbortSignal.abort();
-        await refuses(cluster.client(place).status({ signal: given }), 'Cancelled');
+        await assertFailsWith(cluster.client(place).status({ signal: given }), 'Cancelled');
         await cluster.lab.hang(place);
         try {
           const caller = new AbortController();
           const call = cluster.client(place).status({ signal: caller.signal, deadlineMs: 60_000 });
           setImmediate(() => caller.abort());
-          await refuses(call, 'Cancelled');
+          await assertFailsWith(call, 'Cancelled');
         } finally {
           await cluster.lab.resume(place);
         }
@@ -398,7 +399,7 @@ for (const implementation of implementations) {
         await own.status();
         own.close();
         own.close();
-        const fault = await refuses(own.memberRemove('abc'), 'Closed');
+        const fault = await assertFailsWith(own.memberRemove('abc'), 'Closed');
         assert.equal(fault.mayHaveHappened, false);
         await cluster.client(cluster.at(0)).status();
       });
@@ -406,16 +407,16 @@ for (const implementation of implementations) {
       test('reports Timeout for a hung member in time, and reconnects when it resumes', async () => {
         const [{ place } = assert.fail('no follower')] = await cluster.followers();
         await cluster.lab.hang(place);
-        const began = performance.now();
+        const startedAt = performance.now();
         try {
-          const faults = await Promise.all([
-            refuses(cluster.client(place).status({ deadlineMs: 300 }), 'Timeout'),
-            refuses(cluster.lab.probe.livez(place.metricsURL, { deadlineMs: 300 }), 'Timeout'),
-            refuses(cluster.client(place).put('late', '1', { deadlineMs: 300 }), 'Timeout'),
+          const errors = await Promise.all([
+            assertFailsWith(cluster.client(place).status({ deadlineMs: 300 }), 'Timeout'),
+            assertFailsWith(cluster.lab.probe.livez(place.metricsURL, { deadlineMs: 300 }), 'Timeout'),
+            assertFailsWith(cluster.client(place).put('late', '1', { deadlineMs: 300 }), 'Timeout'),
           ]);
-          assert.ok(performance.now() - began < 2_000);
+          assert.ok(performance.now() - startedAt < 2_000);
           assert.deepEqual(
-            faults.map(({ mayHaveHappened }) => mayHaveHappened),
+            errors.map(({ mayHaveHappened }) => mayHaveHappened),
             [false, false, true],
           );
         } finally {
@@ -427,10 +428,10 @@ for (const implementation of implementations) {
       test('reports Unreachable for a killed member, and reconnects after its restart', async () => {
         const [{ place } = assert.fail('no follower')] = await cluster.followers();
         await cluster.lab.kill(place);
-        for (let i = 0; i < 5; i += 1) await refuses(cluster.client(place).status(), 'Unreachable');
-        const fault = await refuses(cluster.client(place).memberRemove('abc'), 'Unreachable');
+        for (let i = 0; i < 5; i += 1) await assertFailsWith(cluster.client(place).status(), 'Unreachable');
+        const fault = await assertFailsWith(cluster.client(place).memberRemove('abc'), 'Unreachable');
         assert.equal(fault.mayHaveHappened, false);
-        await refuses(cluster.lab.probe.livez(place.metricsURL), 'Unreachable');
+        await assertFailsWith(cluster.lab.probe.livez(place.metricsURL), 'Unreachable');
         await cluster.lab.run(place, cluster.locked(place));
         await cluster.settled();
       });
@@ -440,9 +441,9 @@ for (const implementation of implementations) {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
       await cluster.client(cluster.at(0)).put('before', 'the learner');
-      await lab.matureConnections();
+      await lab.waitForStableConnections();
 
-      const newcomer = await lab.place('m3');
+      const newcomer = await lab.allocateAddress('m3');
       const { memberId, membership } = await eventually(() =>
         cluster.client(cluster.at(0)).memberAddLearner([newcomer.peerURL]),
       );
@@ -453,17 +454,17 @@ for (const implementation of implementations) {
       );
       assert.deepEqual(await cluster.client(cluster.at(1)).memberList({ linearizable: true }), membership);
 
-      const early = await refuses(cluster.client(cluster.at(0)).memberPromote(memberId), 'LearnerNotReady');
+      const early = await assertFailsWith(cluster.client(cluster.at(0)).memberPromote(memberId), 'LearnerNotReady');
       assert.equal(early.mayHaveHappened, false);
       // etcd derives the ID from the URL and the current second and checks the ID first, so either reason is possible.
-      await refuses(
+      await assertFailsWith(
         cluster.client(cluster.at(0)).memberAddLearner([newcomer.peerURL]),
         'MemberExists',
         'PeerURLExists',
       );
-      await refuses(cluster.client(cluster.at(0)).memberAddLearner(['http://127.0.0.1:9']), 'TooManyLearners');
+      await assertFailsWith(cluster.client(cluster.at(0)).memberAddLearner(['http://127.0.0.1:9']), 'TooManyLearners');
 
-      await lab.run(newcomer, cluster.start('existing', [...cluster.places, newcomer]));
+      await lab.run(newcomer, cluster.start('existing', [...cluster.addresses, newcomer]));
       const learner = cluster.client(newcomer);
       const status = await eventually(async () => {
         const observed = await learner.status();
@@ -472,26 +473,26 @@ for (const implementation of implementations) {
       });
       assert.equal(status.memberId, memberId);
       assert.equal(status.isLearner, true);
-      await refuses(learner.get('before'), 'NotServedByLearner');
-      await refuses(learner.put('by', 'learner'), 'NotServedByLearner');
+      await assertFailsWith(learner.get('before'), 'NotServedByLearner');
+      await assertFailsWith(learner.put('by', 'learner'), 'NotServedByLearner');
       await eventually(async () => {
         const found = await learner.get('before', { serializable: true });
         assert.equal(Buffer.from(found?.value ?? []).toString(), 'the learner');
       });
       assert.equal((await lab.probe.metrics(newcomer.metricsURL)).isLearner, true);
       const leader = await cluster.leader();
-      await refuses(cluster.client(leader.place).moveLeader(memberId), 'BadLeaderTarget');
+      await assertFailsWith(cluster.client(leader.place).moveLeader(memberId), 'BadLeaderTarget');
 
       const promoted = await eventually(() => cluster.client(cluster.at(0)).memberPromote(memberId));
       assert.equal(promoted.members.find(({ id }) => id === memberId)?.isLearner, false);
-      await refuses(cluster.client(cluster.at(0)).memberPromote(memberId), 'NotALearner');
-      cluster.places.push(newcomer);
+      await assertFailsWith(cluster.client(cluster.at(0)).memberPromote(memberId), 'NotALearner');
+      cluster.addresses.push(newcomer);
       await eventually(async () => assert.equal((await learner.status()).isLearner, false));
       await cluster.settled();
 
       const [{ place: leaving, id } = assert.fail('no follower')] = await cluster.followers();
-      await lab.matureConnections();
-      const staying = cluster.places.filter((place) => place !== leaving);
+      await lab.waitForStableConnections();
+      const staying = cluster.addresses.filter((place) => place !== leaving);
       const witness = staying[0] ?? assert.fail('no remaining member');
       const after = await cluster.client(witness).memberRemove(id);
       assert.equal(after.members.length, 3);
@@ -499,15 +500,15 @@ for (const implementation of implementations) {
         after.members.some((member) => member.id === id),
         false,
       );
-      await refuses(cluster.client(witness).memberRemove(id), 'MemberNotFound');
-      await refuses(cluster.client(witness).memberPromote(id), 'MemberNotFound');
-      await lab.ended(leaving);
+      await assertFailsWith(cluster.client(witness).memberRemove(id), 'MemberNotFound');
+      await assertFailsWith(cluster.client(witness).memberPromote(id), 'MemberNotFound');
+      await lab.exited(leaving);
       await cluster.settled(staying);
     });
 
     test('without quorum, rejects linearizable reads but still serves serializable ones', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
-      const [survivor, ...others] = cluster.places;
+      const [survivor, ...others] = cluster.addresses;
       assert.ok(survivor !== undefined);
       const client = cluster.client(survivor);
       await client.put('last', 'acknowledged');
@@ -515,14 +516,14 @@ for (const implementation of implementations) {
       await Promise.all(others.map((place) => cluster.lab.kill(place)));
       await eventually(async () => assert.equal((await client.status()).leaderId, undefined));
 
-      await refuses(
+      await assertFailsWith(
         client.memberList({ linearizable: true }, { deadlineMs: 500 }),
         'Timeout',
         'ServerTimeout',
         'NoLeader',
       );
-      await refuses(client.get('last', { deadlineMs: 500 }), 'Timeout', 'ServerTimeout', 'NoLeader');
-      const fault = await refuses(
+      await assertFailsWith(client.get('last', { deadlineMs: 500 }), 'Timeout', 'ServerTimeout', 'NoLeader');
+      const fault = await assertFailsWith(
         client.put('never', '1', { deadlineMs: 500 }),
         'Timeout',
         'ServerTimeout',
@@ -543,10 +544,10 @@ for (const implementation of implementations) {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const [{ place: dead, id } = assert.fail('no follower')] = await cluster.followers();
       await cluster.lab.kill(dead);
-      const living = cluster.places.filter((place) => place !== dead);
-      await cluster.lab.matureConnections();
+      const living = cluster.addresses.filter((place) => place !== dead);
+      await cluster.lab.waitForStableConnections();
       const client = cluster.client(living[0] ?? assert.fail('no running member'));
-      await refuses(client.memberAddLearner(['http://127.0.0.1:9']), 'UnhealthyCluster');
+      await assertFailsWith(client.memberAddLearner(['http://127.0.0.1:9']), 'UnhealthyCluster');
       assert.equal((await client.memberRemove(id)).members.length, 2);
       await eventually(() => client.memberAddLearner(['http://127.0.0.1:9']));
     });
@@ -554,15 +555,19 @@ for (const implementation of implementations) {
     test('accepts an initial member that starts late, but not a second time with an empty disk', async () => {
       const lab = await implementation.open();
       await using _ = lab;
-      const places = [await lab.place('m0'), await lab.place('m1'), await lab.place('m2')];
-      const initialCluster = places.map(({ name, peerURL }) => ({ name, peerURL }));
+      const addresses = [
+        await lab.allocateAddress('m0'),
+        await lab.allocateAddress('m1'),
+        await lab.allocateAddress('m2'),
+      ];
+      const initialCluster = addresses.map(({ name, peerURL }) => ({ name, peerURL }));
       const start = { initialCluster, state: 'new', token: 'late' } as const;
-      const [first, second, late] = places;
+      const [first, second, late] = addresses;
       assert.ok(first !== undefined && second !== undefined && late !== undefined);
-      const client = (place: Place) => lab.clients.at({ url: place.clientURL });
+      const client = (place: MemberAddress) => lab.clients.at({ url: place.clientURL });
 
       await lab.run(first, start);
-      await refuses(client(first).status({ deadlineMs: 500 }), 'Unreachable', 'Timeout');
+      await assertFailsWith(client(first).status({ deadlineMs: 500 }), 'Unreachable', 'Timeout');
       await lab.run(second, start);
       await eventually(async () => assert.ok((await client(first).status()).leaderId));
       await eventually(() => client(first).put('before', 'the third'));
@@ -573,7 +578,7 @@ for (const implementation of implementations) {
       await lab.terminate(late);
       await lab.wipe(late);
       await lab.run(late, start);
-      const { exitCode, terminationMessage } = await lab.ended(late);
+      const { exitCode, terminationMessage } = await lab.exited(late);
       assert.equal(exitCode, 1);
       assert.equal(classifyExit({ exitCode: 1, message: terminationMessage }).reason, 'AlreadyBootstrapped');
     });
@@ -581,34 +586,34 @@ for (const implementation of implementations) {
     test('does not start a member that was never added, or whose member list is wrong', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
-      const last = async (place: Place) => {
-        const { exitCode, terminationMessage } = await lab.ended(place);
+      const exitReason = async (place: MemberAddress) => {
+        const { exitCode, terminationMessage } = await lab.exited(place);
         return classifyExit({ exitCode: exitCode ?? 0, message: terminationMessage, joining: true }).reason;
       };
 
-      const unknownMember = await lab.place('stranger');
-      await lab.run(unknownMember, cluster.start('existing', [...cluster.places, unknownMember]));
-      assert.equal(await last(unknownMember), 'MemberCountUnequal');
+      const unknownMember = await lab.allocateAddress('stranger');
+      await lab.run(unknownMember, cluster.start('existing', [...cluster.addresses, unknownMember]));
+      assert.equal(await exitReason(unknownMember), 'MemberCountUnequal');
 
-      const newcomer = await lab.place('m3');
-      await lab.matureConnections();
+      const newcomer = await lab.allocateAddress('m3');
+      await lab.waitForStableConnections();
       await eventually(() => cluster.client(cluster.at(0)).memberAddLearner([newcomer.peerURL]));
       const elsewhere = { ...cluster.at(2), peerURL: unknownMember.peerURL };
       await lab.run(newcomer, cluster.start('existing', [cluster.at(0), cluster.at(1), elsewhere, newcomer]));
-      assert.equal(await last(newcomer), 'PeerURLsDiffer');
+      assert.equal(await exitReason(newcomer), 'PeerURLsDiffer');
       await lab.wipe(newcomer);
 
-      const alone = await lab.place('alone');
+      const alone = await lab.allocateAddress('alone');
       const nobody = { name: 'nobody', peerURL: 'http://127.0.0.1:9' };
-      const start: Start = { token: cluster.token, state: 'existing', initialCluster: [alone, nobody] };
+      const start: StartOptions = { token: cluster.token, state: 'existing', initialCluster: [alone, nobody] };
       await lab.run(alone, start);
-      assert.equal(await last(alone), 'PeersNotReached');
+      assert.equal(await exitReason(alone), 'PeersNotReached');
     });
 
     test('after a restart without quorum, serves no clients but reports its revision on the metrics port', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
-      const [survivor, ...others] = cluster.places;
+      const [survivor, ...others] = cluster.addresses;
       assert.ok(survivor !== undefined);
       const client = cluster.client(survivor);
       const revision = await client.put('last', 'write');
@@ -620,7 +625,7 @@ for (const implementation of implementations) {
         assert.equal(metrics.currentRevision, revision);
         assert.equal(metrics.hasLeader, false);
       });
-      await refuses(client.status({ deadlineMs: 500 }), 'Timeout');
+      await assertFailsWith(client.status({ deadlineMs: 500 }), 'Timeout');
 
       for (const place of others) await lab.run(place, cluster.locked(place));
       await cluster.settled();
@@ -632,10 +637,10 @@ for (const implementation of implementations) {
       const { lab } = cluster;
       const [{ place, id } = assert.fail('no follower')] = await cluster.followers();
       await lab.kill(place);
-      const witness = cluster.places.find((other) => other !== place) ?? assert.fail('no remaining member');
+      const witness = cluster.addresses.find((other) => other !== place) ?? assert.fail('no remaining member');
       await eventually(() => cluster.client(witness).memberRemove(id));
       await lab.run(place, cluster.locked(place));
-      const { exitCode, terminationMessage } = await lab.ended(place);
+      const { exitCode, terminationMessage } = await lab.exited(place);
       const { reason } = classifyExit({ exitCode: exitCode ?? 0, message: terminationMessage });
       assert.ok(reason === 'Stopped' || reason === 'RemovedMember', `${exitCode} ${terminationMessage}`);
     });
@@ -652,7 +657,7 @@ for (const implementation of implementations) {
       await lab.terminate(place);
       await lab.wipe(place);
       await lab.run(place, cluster.locked(place));
-      const { exitCode, terminationMessage } = await lab.ended(place);
+      const { exitCode, terminationMessage } = await lab.exited(place);
       assert.equal(exitCode, 1);
       assert.equal(classifyExit({ exitCode: 1, message: terminationMessage }).reason, 'WipedOrWalGone');
     });
@@ -676,7 +681,7 @@ for (const implementation of implementations) {
         () => anonymous.hashKv(0n),
         () => collect(anonymous),
       ]) {
-        const fault = await refuses(call(), 'AuthRequired');
+        const fault = await assertFailsWith(call(), 'AuthRequired');
         assert.equal(fault.mayHaveHappened, false);
       }
 
@@ -692,12 +697,12 @@ for (const implementation of implementations) {
       await root.defragment();
 
       for (const call of [() => as('root', 'wrong').status(), () => as('stranger').put('a', 'b')]) {
-        const fault = await refuses(call(), 'InvalidAuth');
+        const fault = await assertFailsWith(call(), 'InvalidAuth');
         assert.equal(fault.message.includes('wrong') || fault.message.includes('correct'), false);
       }
-      await refuses(as('nobody').put('late', '3'), 'PermissionDenied');
-      await refuses(as('nobody').hashKv(0n), 'PermissionDenied');
-      await refuses(collect(as('nobody')), 'PermissionDenied');
+      await assertFailsWith(as('nobody').put('late', '3'), 'PermissionDenied');
+      await assertFailsWith(as('nobody').hashKv(0n), 'PermissionDenied');
+      await assertFailsWith(collect(as('nobody')), 'PermissionDenied');
 
       assert.equal(await root.authStatus(), 'onForRoot');
       assert.equal(await as('nobody').authStatus(), 'onForOthers');
@@ -719,27 +724,28 @@ for (const implementation of implementations) {
       const anonymous = cluster.client(cluster.at(0));
       const root = (password: string) => cluster.lab.clients.at({ url, auth: { username: 'root', password } });
       assert.equal(await anonymous.authStatus(), 'off');
-      await refuses(anonymous.authEnable(), 'RootMissing');
+      await assertFailsWith(anonymous.authEnable(), 'RootMissing');
       await anonymous.userAdd('root', 'first');
-      await refuses(anonymous.userAdd('root', 'first'), 'UserExists');
+      await assertFailsWith(anonymous.userAdd('root', 'first'), 'UserExists');
       await anonymous.roleAdd('root');
-      await refuses(anonymous.roleAdd('root'), 'RoleExists');
+      await assertFailsWith(anonymous.roleAdd('root'), 'RoleExists');
       await anonymous.userGrantRole('root', 'root');
       await anonymous.userGrantRole('root', 'root');
       await anonymous.userChangePassword('root', 'second');
       await anonymous.authEnable();
-      await refuses(anonymous.put('a', 'b'), 'AuthRequired');
-      await refuses(root('first').put('a', 'b'), 'InvalidAuth');
+      await assertFailsWith(anonymous.put('a', 'b'), 'AuthRequired');
+      await assertFailsWith(root('first').put('a', 'b'), 'InvalidAuth');
       await root('second').put('a', 'b');
       await root('second').authEnable();
       await root('second').userChangePassword('root', 'third');
       await root('third').put('a', 'c');
       // etcd 3.7 returns the auth revision to any client.
-      if (compareMinors(implementation.version, '3.7.0') < 0) await refuses(anonymous.authRevision(), 'AuthRequired');
+      if (compareMinors(implementation.version, '3.7.0') < 0)
+        await assertFailsWith(anonymous.authRevision(), 'AuthRequired');
       const before = await root('third').authRevision();
       await root('third').userAdd('somebody', 'else');
       assert.ok((await root('third').authRevision()) > before, 'each user change increments the auth revision');
-      await refuses(
+      await assertFailsWith(
         cluster.lab.clients.dial({ url, auth: { username: 'root', password: 'second' } }).status(),
         'InvalidAuth',
       );
@@ -752,21 +758,21 @@ for (const implementation of implementations) {
       await using cluster = await Cluster.bootstrap(implementation, 1);
       const { lab } = cluster;
       const voter = cluster.at(0);
-      const newcomer = await lab.place('late');
+      const newcomer = await lab.allocateAddress('late');
       await eventually(() => cluster.client(voter).memberAddLearner([newcomer.peerURL]));
-      await lab.run(newcomer, cluster.start('existing', [...cluster.places, newcomer]));
+      await lab.run(newcomer, cluster.start('existing', [...cluster.addresses, newcomer]));
       await eventually(() => cluster.client(newcomer).status());
       await lab.enableAuth(voter, 'correct');
-      const nowhere = { url: (await lab.place('nowhere')).clientURL };
-      let places = [nowhere];
-      const as = (password: string) => ({ username: 'root', password, loginAt: () => places });
+      const nowhere = { url: (await lab.allocateAddress('nowhere')).clientURL };
+      let addresses = [nowhere];
+      const as = (password: string) => ({ username: 'root', password, loginAt: () => addresses });
       const learner = lab.clients.at({ url: newcomer.clientURL, auth: as('correct') });
-      await refuses(learner.status(), 'Unreachable');
+      await assertFailsWith(learner.status(), 'Unreachable');
       // The list had no serving voter when the client was created, so the client must use the current list.
-      places = [nowhere, { url: voter.clientURL }];
+      addresses = [nowhere, { url: voter.clientURL }];
       const { isLearner } = await eventually(() => learner.status());
       assert.equal(isLearner, true);
-      await refuses(lab.clients.at({ url: newcomer.clientURL, auth: as('wrong') }).status(), 'InvalidAuth');
+      await assertFailsWith(lab.clients.at({ url: newcomer.clientURL, auth: as('wrong') }).status(), 'InvalidAuth');
       // A restart invalidates all tokens.
       await lab.terminate(newcomer);
       await lab.run(newcomer, cluster.locked(newcomer));
@@ -781,7 +787,7 @@ for (const implementation of implementations) {
       const url = (member.peerURLs[0] ?? '').replace('http:', 'https:');
       const { members } = await client.memberUpdate(member.id, [url]);
       assert.deepEqual(members, [{ ...member, peerURLs: [url] }]);
-      await refuses(client.memberUpdate('abc', [url]), 'MemberNotFound');
+      await assertFailsWith(client.memberUpdate('abc', [url]), 'MemberNotFound');
     });
   });
 }

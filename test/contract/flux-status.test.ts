@@ -7,8 +7,13 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { parse } from 'yaml';
-import { checked, healthOf, type Live, readYaml } from '../../deploy/argocd/health.fixture.ts';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import {
+  healthChecksDirectory,
+  type LiveObject,
+  readYaml,
+  runHealthCheck,
+} from '../../deploy/argocd/health.fixture.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
 
@@ -22,13 +27,15 @@ const [, manifest = ''] = /```yaml\n(apiVersion: kustomize[\s\S]*?)```/.exec(pag
 const { spec } = parse(manifest) as { spec: { healthCheckExprs: Expressions[] } };
 
 /** Flux's status for each Argo CD health check fixture of this kind, keyed by file name. */
-const verdictsOn = async (kind: string): Promise<Record<string, Verdict>> => {
+const evaluateFixtures = async (kind: string): Promise<Record<string, Verdict>> => {
   const expressions = spec.healthCheckExprs.find((listed) => listed.kind === kind);
   assert.ok(expressions, `docs/guides/gitops.md has no expressions for ${kind}`);
-  const files = (await readdir(join(checked, kind, 'testdata'))).sort();
-  const objects = await Promise.all(files.map((file) => readYaml<Live>(checked, kind, 'testdata', file)));
+  const files = (await readdir(join(healthChecksDirectory, kind, 'testdata'))).sort();
+  const objects = await Promise.all(
+    files.map((file) => readYaml<LiveObject>(healthChecksDirectory, kind, 'testdata', file)),
+  );
   const input = JSON.stringify({ expressions, objects });
-  const verdicts = JSON.parse(await run([programPath(builds.fluxStatus, 'flux-status')], { input })) as Verdict[];
+  const verdicts = JSON.parse(await run([binaryPath(builds.fluxStatus, 'flux-status')], { input })) as Verdict[];
   return Object.fromEntries(files.map((file, index) => [file.replace('.yaml', ''), verdicts[index] as Verdict]));
 };
 
@@ -51,10 +58,12 @@ const STATES = {
 before(() => ensureBuilds([builds.fluxStatus]));
 
 test('docs/guides/gitops.md lists the Argo CD and Flux status of each cluster state', async () => {
-  const verdicts = await verdictsOn('EtcdCluster');
+  const verdicts = await evaluateFixtures('EtcdCluster');
   const rows = await Promise.all(
     Object.entries(STATES).map(async ([state, file]) => {
-      const { status } = healthOf(await readYaml<Live>(checked, 'EtcdCluster/testdata', `${file}.yaml`));
+      const { status } = runHealthCheck(
+        await readYaml<LiveObject>(healthChecksDirectory, 'EtcdCluster/testdata', `${file}.yaml`),
+      );
       return `| ${state} | \`${status}\` | \`${verdicts[file]?.expressed}\` |`;
     }),
   );
@@ -63,7 +72,7 @@ test('docs/guides/gitops.md lists the Argo CD and Flux status of each cluster st
 });
 
 test('without the expressions, only new and paused clusters get a different status', async () => {
-  const verdicts = Object.entries(await verdictsOn('EtcdCluster'));
+  const verdicts = Object.entries(await evaluateFixtures('EtcdCluster'));
   const differing = verdicts.filter(([, { plain, expressed }]) => plain !== expressed);
   assert.deepEqual(differing, [
     ['applied', { plain: 'Current', expressed: 'Unknown' }],
@@ -74,8 +83,8 @@ test('without the expressions, only new and paused clusters get a different stat
 test('Flux reports a failed snapshot or restore only with the expressions', async () => {
   const failed = { expressed: 'Failed', plain: 'InProgress' };
   const complete = { expressed: 'Current', plain: 'Current' };
-  const snapshots = await verdictsOn('EtcdSnapshot');
+  const snapshots = await evaluateFixtures('EtcdSnapshot');
   assert.deepEqual([snapshots.failed, snapshots.complete], [failed, complete]);
-  const restores = await verdictsOn('EtcdRestore');
+  const restores = await evaluateFixtures('EtcdRestore');
   assert.deepEqual([restores.refused, restores.complete], [failed, complete]);
 });

@@ -7,21 +7,21 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
-import { createFreePages } from '../../runtime/controllers/observe/free-pages.ts';
+import { createFreePagesProbe } from '../../runtime/controllers/observe/free-pages.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
-import { eventually } from './patience.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
+import { eventually } from './eventually.ts';
 
 const MIB = 1n << 20n;
 const QUOTA = 16n * MIB;
 /** Much longer than etcd's commit interval of 100 ms. */
 const SETTLED_MS = 1_500;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /**
  * Several rounds may be needed, because etcd does count the freed pages if it commits during the compaction or writes
  * something itself afterwards.
@@ -33,8 +33,8 @@ const fill = async (client: EtcdMemberClient): Promise<void> => {
   for (let i = 0; i < 200; i += 1) {
     try {
       await client.put('same', Buffer.alloc(400_000, i));
-    } catch (fault) {
-      if (!(fault instanceof EtcdError) || fault.reason !== 'NoSpace') throw fault;
+    } catch (error) {
+      if (!(error instanceof EtcdError) || error.reason !== 'NoSpace') throw error;
       return;
     }
   }
@@ -51,8 +51,8 @@ for (const version of memberEtcdVersions) {
 
     before(async () => {
       bench = await EtcdWorkbench.open();
-      const place = await freePlace('full');
-      const config = configOf(version, place, bench.path('full', 'data'), {
+      const place = await freeAddress('full');
+      const config = buildConfig(version, place, bench.path('full', 'data'), {
         state: 'new',
         token: 'full',
         initialCluster: [place],
@@ -75,7 +75,7 @@ for (const version of memberEtcdVersions) {
     const inUse = async (): Promise<bigint> => (await client.status()).dbSizeInUse;
 
     /** Defragments and disarms the alarm, so that etcd accepts writes again. */
-    const empty = async (): Promise<void> => {
+    const reclaimSpace = async (): Promise<void> => {
       await client.defragment();
       const { memberId, dbSize } = await client.status();
       assert.ok(dbSize < MIB, `${dbSize} bytes after a defragmentation`);
@@ -88,7 +88,10 @@ for (const version of memberEtcdVersions) {
       const { revision } = await client.status();
       await admin.kv.compact({ revision: revision.toString(), physical: false });
       // This takes seconds on a busy machine, and a snapshot that starts earlier shows no free space.
-      await member.saw(new RegExp(`finished scheduled compaction.*"compact-revision":${revision}\\b`), PATIENCE_MS);
+      await member.waitForLine(
+        new RegExp(`finished scheduled compaction.*"compact-revision":${revision}\\b`),
+        TIMEOUT_MS,
+      );
       await delay(SETTLED_MS);
     };
 
@@ -96,38 +99,38 @@ for (const version of memberEtcdVersions) {
      * The stale size in use, if etcd still has not counted the freed pages after some time and reads. Otherwise
      * undefined.
      */
-    const hidden = async (): Promise<bigint | undefined> => {
-      const said = await inUse();
-      if (said <= QUOTA / 2n) return undefined;
+    const staleSizeInUse = async (): Promise<bigint | undefined> => {
+      const reported = await inUse();
+      if (reported <= QUOTA / 2n) return undefined;
       await client.get('same');
       await client.get('same', { serializable: true });
       await client.hashKv(0n);
       await delay(SETTLED_MS);
-      return (await inUse()) === said ? said : undefined;
+      return (await inUse()) === reported ? reported : undefined;
     };
 
     test('appears full after a compaction, even after reads, until a snapshot starts', async (t) => {
       let rounds = 1;
       await fillAndCompact();
-      let said = await hidden();
-      while (said === undefined) {
+      let reported = await staleSizeInUse();
+      while (reported === undefined) {
         assert.ok(rounds < ROUNDS, 'the freed pages were counted in every round: the workaround may be obsolete');
         rounds += 1;
-        await empty();
+        await reclaimSpace();
         await fillAndCompact();
-        said = await hidden();
+        reported = await staleSizeInUse();
       }
       t.diagnostic(`freed pages not counted in round ${rounds}`);
 
       const pod = { etcd: known(await client.status()) } as unknown as ObservedPod;
-      const [observed] = await createFreePages(() => 0)('full', [pod], () => client, AbortSignal.timeout(20_000));
+      const [observed] = await createFreePagesProbe(() => 0)('full', [pod], () => client, AbortSignal.timeout(20_000));
       assert.ok(observed?.etcd.known === true);
       assert.ok(observed.etcd.value.dbSizeInUse < MIB, `${observed.etcd.value.dbSizeInUse} bytes in use`);
-      assert.ok(observed.etcd.value.dbSize >= said, 'the file does not shrink');
+      assert.ok(observed.etcd.value.dbSize >= reported, 'the file does not shrink');
     });
 
     test('can be defragmented right after that snapshot, and accepts writes again', async () => {
-      await empty();
+      await reclaimSpace();
       await eventually(() => client.put('after', '1'));
       assert.deepEqual(await client.alarms(), []);
     });
@@ -143,7 +146,7 @@ for (const version of memberEtcdVersions) {
         const { revision } = await client.status();
         await client.compact(revision);
         isShown = (await inUse()) < MIB;
-        await empty();
+        await reclaimSpace();
       }
       await eventually(() => client.put('after', '2'));
     });

@@ -15,7 +15,7 @@ import { isKubeError, type Kube, type KubeErrorReason, resources, type Stored } 
 const { configmaps, leases, namespaces, pods } = resources;
 const MANAGER = 'contract';
 
-const faultOf = async (call: Promise<unknown>): Promise<KubeErrorReason> => {
+const failureReason = async (call: Promise<unknown>): Promise<KubeErrorReason> => {
   try {
     await call;
   } catch (error) {
@@ -68,22 +68,22 @@ export const kubeContract = (
     });
 
     test('create fails with AlreadyExists the second time', async () => {
-      const made = await kube.create(configmaps, configMap('once', { a: '1' }));
-      assert.equal(made.data?.a, '1');
-      assert.equal(await faultOf(kube.create(configmaps, configMap('once', {}))), 'AlreadyExists');
-      assert.equal((await kube.get(at('once')))?.metadata.uid, made.metadata.uid);
+      const created = await kube.create(configmaps, configMap('once', { a: '1' }));
+      assert.equal(created.data?.a, '1');
+      assert.equal(await failureReason(kube.create(configmaps, configMap('once', {}))), 'AlreadyExists');
+      assert.equal((await kube.get(at('once')))?.metadata.uid, created.metadata.uid);
     });
 
     test('a dry run of create stores nothing, and fails as the real call would', async () => {
       assert.equal((await kube.dryRunCreate(configmaps, configMap('dry', { a: '1' }))).data?.a, '1');
       assert.equal(await kube.get(at('dry')), undefined);
       await kube.create(configmaps, configMap('dry', {}));
-      assert.equal(await faultOf(kube.dryRunCreate(configmaps, configMap('dry', {}))), 'AlreadyExists');
+      assert.equal(await failureReason(kube.dryRunCreate(configmaps, configMap('dry', {}))), 'AlreadyExists');
     });
 
     test('create fails with NotFound in a missing namespace', async () => {
       const lost = { metadata: { name: 'lost', namespace: `${namespace}-not` } };
-      assert.equal(await faultOf(kube.create(configmaps, lost)), 'NotFound');
+      assert.equal(await failureReason(kube.create(configmaps, lost)), 'NotFound');
     });
 
     test('list returns all pages, filters by label and field, and sets the kind', async () => {
@@ -118,16 +118,16 @@ export const kubeContract = (
 
     describe('apply', () => {
       test('creates a missing object', async () => {
-        const made = await kube.apply(configmaps, configMap('applied', { a: '1' }), { fieldManager: MANAGER });
-        assert.equal(made.data?.a, '1');
+        const created = await kube.apply(configmaps, configMap('applied', { a: '1' }), { fieldManager: MANAGER });
+        assert.equal(created.data?.a, '1');
       });
 
       test('with a uid, does not recreate a deleted object', async () => {
-        const made = await kube.create(configmaps, configMap('ghost', {}));
+        const created = await kube.create(configmaps, configMap('ghost', {}));
         await kube.delete(at('ghost'));
-        const { uid } = made.metadata;
+        const { uid } = created.metadata;
         const again = { ...configMap('ghost', { a: '1' }), metadata: { name: 'ghost', namespace, uid } };
-        assert.equal(await faultOf(kube.apply(configmaps, again, { fieldManager: MANAGER })), 'Conflict');
+        assert.equal(await failureReason(kube.apply(configmaps, again, { fieldManager: MANAGER })), 'Conflict');
         assert.equal(await kube.get(at('ghost')), undefined);
       });
 
@@ -139,7 +139,7 @@ export const kubeContract = (
           ...configMap('namesake', { who: 'mine' }),
           metadata: { name: 'namesake', namespace, uid: old.metadata.uid },
         };
-        const reason = await faultOf(kube.apply(configmaps, mine, { fieldManager: MANAGER, force: true }));
+        const reason = await failureReason(kube.apply(configmaps, mine, { fieldManager: MANAGER, force: true }));
         assert.equal(reason, 'Conflict');
         assert.equal((await kube.get(at('namesake')))?.data?.who, 'new');
       });
@@ -164,7 +164,7 @@ export const kubeContract = (
       test('changes a field of another manager only with force', async () => {
         await kube.apply(configmaps, configMap('contested', { a: '1' }), { fieldManager: 'one' });
         const other = configMap('contested', { a: '2' });
-        assert.equal(await faultOf(kube.apply(configmaps, other, { fieldManager: 'two' })), 'FieldConflict');
+        assert.equal(await failureReason(kube.apply(configmaps, other, { fieldManager: 'two' })), 'FieldConflict');
         const taken = await kube.apply(configmaps, other, { fieldManager: 'two', force: true });
         assert.equal(taken.data?.a, '2');
         // Manager "two" now owns the field, so it stays although manager "one" no longer applies it.
@@ -193,12 +193,12 @@ export const kubeContract = (
     });
 
     test('merge patch removes a field with null, and fails with Conflict on a stale resource version', async () => {
-      const made = await kube.create(configmaps, configMap('merged', { a: '1', b: '1' }));
+      const created = await kube.create(configmaps, configMap('merged', { a: '1', b: '1' }));
       const patched = await kube.mergePatch(at('merged'), { data: { a: null, c: '1' } });
       assert.deepEqual(patched.data, { b: '1', c: '1' });
-      const stale = { metadata: { resourceVersion: made.metadata.resourceVersion }, data: { d: '1' } };
-      assert.equal(await faultOf(kube.mergePatch(at('merged'), stale)), 'Conflict');
-      assert.equal(await faultOf(kube.mergePatch(at('absent'), { data: {} })), 'NotFound');
+      const stale = { metadata: { resourceVersion: created.metadata.resourceVersion }, data: { d: '1' } };
+      assert.equal(await failureReason(kube.mergePatch(at('merged'), stale)), 'Conflict');
+      assert.equal(await failureReason(kube.mergePatch(at('absent'), { data: {} })), 'NotFound');
     });
 
     test('JSON patch changes nothing and fails with Invalid if a test fails or a path is missing', async () => {
@@ -213,34 +213,37 @@ export const kubeContract = (
         { op: 'add', path: '/data/c', value: '3' },
         { op: 'test', path: '/data/b', value: 'other' },
       ]);
-      assert.equal(await faultOf(failing), 'Invalid');
-      assert.equal(await faultOf(kube.jsonPatch(at('json'), [{ op: 'remove', path: '/data/absent' }])), 'Invalid');
+      assert.equal(await failureReason(failing), 'Invalid');
+      assert.equal(
+        await failureReason(kube.jsonPatch(at('json'), [{ op: 'remove', path: '/data/absent' }])),
+        'Invalid',
+      );
       const nowhere = kube.jsonPatch(at('json'), [{ op: 'add', path: '/metadata/annotations/a', value: '1' }]);
-      assert.equal(await faultOf(nowhere), 'Invalid');
+      assert.equal(await failureReason(nowhere), 'Invalid');
       assert.deepEqual((await kube.get(at('json')))?.data, { b: '2' });
     });
 
     test('delete does nothing if the uid or the resource version differs', async () => {
-      const made = await kube.create(configmaps, configMap('meant', {}));
+      const created = await kube.create(configmaps, configMap('meant', {}));
       const uid = '00000000-0000-0000-0000-000000000000';
       assert.equal(await kube.delete(at('meant'), { uid }), 'conflict');
       await kube.mergePatch(at('meant'), { data: { a: '1' } });
-      const { resourceVersion } = made.metadata;
+      const { resourceVersion } = created.metadata;
       assert.equal(await kube.delete(at('meant'), { resourceVersion }), 'conflict');
-      assert.equal(await kube.delete(at('meant'), { uid: made.metadata.uid }), 'deleted');
+      assert.equal(await kube.delete(at('meant'), { uid: created.metadata.uid }), 'deleted');
       assert.equal(await kube.delete(at('meant')), 'absent');
     });
 
     test('a deleted object stays until its last finalizer is removed, and accepts no new finalizer', async () => {
       const held = configMap('held', {});
       held.metadata = { ...held.metadata, finalizers: ['a.example/hold'] };
-      const made = await kube.create(configmaps, held);
+      const created = await kube.create(configmaps, held);
       assert.equal(await kube.delete(at('held')), 'deleted');
       const marked = await kube.get(at('held'));
-      assert.equal(marked?.metadata.uid, made.metadata.uid);
+      assert.equal(marked?.metadata.uid, created.metadata.uid);
       assert.notEqual(marked?.metadata.deletionTimestamp, undefined);
       const more = { metadata: { finalizers: ['a.example/hold', 'a.example/more'] } };
-      assert.equal(await faultOf(kube.mergePatch(at('held'), more)), 'Invalid');
+      assert.equal(await failureReason(kube.mergePatch(at('held'), more)), 'Invalid');
       await kube.mergePatch(at('held'), { metadata: { finalizers: null } });
       assert.equal(await kube.get(at('held')), undefined);
     });
@@ -262,37 +265,37 @@ export const kubeContract = (
     });
 
     test('a patch of the status fails with Conflict if the uid or the resource version differs', async () => {
-      const made = await kube.create(pods, {
+      const created = await kube.create(pods, {
         metadata: { name: 'guarded', namespace },
         spec: { schedulerName: 'nobody', containers: [{ name: 'c', image: 'example.invalid/c' }] },
       });
       const ref = { resource: pods, namespace, name: 'guarded' };
       const uid = '00000000-0000-0000-0000-000000000000';
       const through = { subresource: 'status' };
-      const unknownMember = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'stranger' } }, through);
-      assert.equal(await faultOf(unknownMember), 'Conflict');
+      const wrongUid = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'stranger' } }, through);
+      assert.equal(await failureReason(wrongUid), 'Conflict');
       const renewed = await kube.mergePatch(ref, { metadata: { labels: { a: '1' } } });
-      assert.notEqual(renewed.metadata.resourceVersion, made.metadata.resourceVersion);
-      const { resourceVersion } = made.metadata;
+      assert.notEqual(renewed.metadata.resourceVersion, created.metadata.resourceVersion);
+      const { resourceVersion } = created.metadata;
       const stale = kube.mergePatch(ref, { metadata: { resourceVersion }, status: { message: 'stale' } }, through);
-      assert.equal(await faultOf(stale), 'Conflict');
+      assert.equal(await failureReason(stale), 'Conflict');
       assert.equal((await kube.get(ref))?.status?.message, undefined);
       await kube.delete(ref, { gracePeriodSeconds: 0 });
     });
 
     test('a Lease update fails with Conflict on a stale resource version', async () => {
       const spec = { holderIdentity: 'one', leaseDurationSeconds: 15, renewTime: '2030-01-01T00:00:00.000000Z' };
-      const made = await kube.create(leases, { metadata: { name: 'lease', namespace }, spec });
+      const created = await kube.create(leases, { metadata: { name: 'lease', namespace }, spec });
       const ref = { resource: leases, namespace, name: 'lease' };
-      const { resourceVersion } = made.metadata;
+      const { resourceVersion } = created.metadata;
       const taken = await kube.mergePatch(ref, { metadata: { resourceVersion }, spec: { holderIdentity: 'two' } });
       assert.equal(taken.spec?.holderIdentity, 'two');
       const late = kube.mergePatch(ref, { metadata: { resourceVersion }, spec: { holderIdentity: 'three' } });
-      assert.equal(await faultOf(late), 'Conflict');
+      assert.equal(await failureReason(late), 'Conflict');
     });
 
     describe('watch', () => {
-      const begun = async (labelSelector?: string, sharesConnection?: boolean) => {
+      const startWatch = async (labelSelector?: string, sharesConnection?: boolean) => {
         const { resourceVersion } = await kube.list(configmaps, {
           namespace,
           ...(labelSelector ? { labelSelector } : {}),
@@ -319,7 +322,7 @@ export const kubeContract = (
         const end = async (): Promise<void> => {
           const pending = events.next();
           stop.abort();
-          assert.equal(await faultOf(pending), 'Cancelled');
+          assert.equal(await failureReason(pending), 'Cancelled');
         };
         return { next, end };
       };
@@ -328,13 +331,13 @@ export const kubeContract = (
         const how = sharesConnection ? ', also over a shared connection' : '';
         test(`reports creation, update and deletion in order, with increasing versions${how}`, async () => {
           const name = sharesConnection ? 'seen-shared' : 'seen';
-          const { next, end } = await begun(undefined, sharesConnection);
-          const made = await kube.create(configmaps, configMap(name, { a: '1' }));
+          const { next, end } = await startWatch(undefined, sharesConnection);
+          const created = await kube.create(configmaps, configMap(name, { a: '1' }));
           await kube.mergePatch(at(name), { data: { a: '2' } });
           await kube.delete(at(name));
           const [added, modified, deleted] = [await next(), await next(), await next()];
           assert.deepEqual([added.type, modified.type, deleted.type], ['ADDED', 'MODIFIED', 'DELETED']);
-          assert.equal(deleted.object.metadata.uid, made.metadata.uid);
+          assert.equal(deleted.object.metadata.uid, created.metadata.uid);
           assert.equal(modified.object.data?.a, '2');
           const versions = [added, modified, deleted].map(({ object }) => BigInt(object.metadata.resourceVersion));
           assert.deepEqual(
@@ -347,7 +350,7 @@ export const kubeContract = (
       }
 
       test('reports an object as deleted when its labels no longer match', async () => {
-        const { next, end } = await begun('leaves=no');
+        const { next, end } = await startWatch('leaves=no');
         await kube.create(configmaps, configMap('leaver', {}, { leaves: 'no' }));
         const changed = await kube.mergePatch(at('leaver'), { metadata: { labels: { leaves: 'yes' } } });
         await kube.mergePatch(at('leaver'), { metadata: { labels: { leaves: 'no' } } });
@@ -366,7 +369,7 @@ export const kubeContract = (
             idleTimeoutMs: 10_000,
             signal: AbortSignal.timeout(15_000),
           });
-          assert.equal(await faultOf(watch[Symbol.asyncIterator]().next()), 'Gone');
+          assert.equal(await failureReason(watch[Symbol.asyncIterator]().next()), 'Gone');
         });
       }
 
@@ -391,8 +394,11 @@ export const kubeContract = (
       await kube.create(configmaps, stay);
       assert.equal(await kube.delete({ resource: namespaces, name: home }), 'deleted');
       const late = { metadata: { name: 'late', namespace: home } };
-      assert.equal(await faultOf(kube.create(configmaps, late)), 'NamespaceTerminating');
-      assert.equal(await faultOf(kube.apply(configmaps, late, { fieldManager: MANAGER })), 'NamespaceTerminating');
+      assert.equal(await failureReason(kube.create(configmaps, late)), 'NamespaceTerminating');
+      assert.equal(
+        await failureReason(kube.apply(configmaps, late, { fieldManager: MANAGER })),
+        'NamespaceTerminating',
+      );
       await kube.mergePatch(
         { resource: configmaps, namespace: home, name: 'stay' },
         { metadata: { finalizers: null } },
@@ -400,7 +406,7 @@ export const kubeContract = (
     });
 
     test('a call fails with Cancelled if its signal is aborted', async () => {
-      assert.equal(await faultOf(kube.get(at('any'), { signal: AbortSignal.abort() })), 'Cancelled');
+      assert.equal(await failureReason(kube.get(at('any'), { signal: AbortSignal.abort() })), 'Cancelled');
     });
   });
 };

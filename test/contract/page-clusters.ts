@@ -131,7 +131,7 @@ const putSnapshot = (
 };
 
 /** Would run a script if the page rendered it as markup. */
-export const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
+export const XSS_PAYLOAD = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
 
 export const putClusters = (fake: FakeKube): void => {
   for (const name of ['team-a', 'team-b']) fake.state.namespace(name);
@@ -166,7 +166,7 @@ export const putClusters = (fake: FakeKube): void => {
   }
   fake.state.put(resources.events, {
     ...{ metadata: { name: 'demo.1', namespace: 'team-a' }, involvedObject: { kind: 'EtcdCluster', name: 'demo' } },
-    ...{ type: 'Warning', reason: 'NodeLost', message: HOSTILE, lastTimestamp: ago(9) },
+    ...{ type: 'Warning', reason: 'NodeLost', message: XSS_PAYLOAD, lastTimestamp: ago(9) },
   });
 };
 
@@ -188,7 +188,7 @@ const METRICS = [
 ].join('\n');
 
 /** A reverse proxy in front of the fake API server, which does not implement the pods/proxy subresource. */
-export const withMetrics = (fake: FakeKube): Server =>
+export const createMetricsProxy = (fake: FakeKube): Server =>
   createServer((incoming, response) => {
     if (incoming.url?.endsWith(`%3A${PORTS.metrics}/proxy/metrics`)) return void response.end(METRICS);
     const { method, url, headers } = incoming;

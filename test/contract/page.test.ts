@@ -8,17 +8,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { leadingTo } from '../../kubectl/commands/ui/open-browser.ts';
+import { redirectHtml } from '../../kubectl/commands/ui/open-browser.ts';
 import { DOCS_BASE_URL } from '../../kubectl/commands/ui/words.ts';
 import { bundlePlugin } from '../../scripts/release/plugin.ts';
 import { type FakeKube, startFakeKube } from '../fakes/fake-kube.ts';
-import { addressFrom, barriers, isTooWide, type Opened, openIn, startBrowser } from './browser.ts';
-import { HOSTILE, loseMember, putClusters, withMetrics } from './page-clusters.ts';
-import { eventually } from './patience.ts';
+import { axeViolations, isTooWide, type OpenedPage, openPage, readPageUrl, startBrowser } from './browser.ts';
+import { eventually } from './eventually.ts';
+import { createMetricsProxy, loseMember, putClusters, XSS_PAYLOAD } from './page-clusters.ts';
 
 let directory: string;
 let fake: FakeKube;
-let proxy: ReturnType<typeof withMetrics>;
+let proxy: ReturnType<typeof createMetricsProxy>;
 let plugin: ChildProcess;
 let address: string;
 let browser: Browser;
@@ -28,7 +28,7 @@ before(async () => {
   const path = await bundlePlugin(directory);
   fake = await startFakeKube();
   putClusters(fake);
-  proxy = withMetrics(fake).listen(0, '127.0.0.1');
+  proxy = createMetricsProxy(fake).listen(0, '127.0.0.1');
   await once(proxy, 'listening');
   const server = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const config = {
@@ -40,7 +40,7 @@ before(async () => {
   await writeFile(join(directory, 'config'), JSON.stringify(config));
   const env = { HOME: directory, KUBECONFIG: join(directory, 'config') };
   plugin = spawn(process.execPath, [path, 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  address = await addressFrom(plugin);
+  address = await readPageUrl(plugin);
   browser = await startBrowser();
 });
 
@@ -53,8 +53,8 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-const open = async (options: BrowserContextOptions): Promise<Opened> => {
-  const opened = await openIn(browser, address, options);
+const open = async (options: BrowserContextOptions): Promise<OpenedPage> => {
+  const opened = await openPage(browser, address, options);
   await opened.page.getByRole('heading', { name: 'etcd clusters' }).waitFor();
   return opened;
 };
@@ -77,16 +77,16 @@ describe('the kubectl etcd ui page', () => {
   ];
   for (const [name, options] of screens) {
     test(`passes axe ${name}, fits the screen, and makes no cross-origin requests`, async () => {
-      const { page, wrong } = await open(options);
+      const { page, problems: wrong } = await open(options);
       assert.deepEqual(await listed(page), ALL_CLUSTERS);
-      assert.deepEqual(await barriers(page), []);
+      assert.deepEqual(await axeViolations(page), []);
       assert.equal(await isTooWide(page), false);
       // The cluster without quorum has the longest diagnosis, and the other one has the most in its database section.
       for (const cluster of ['search', 'orders']) {
         await page.getByRole('link', { name: cluster, exact: true }).click();
         await page.getByRole('heading', { name: cluster, level: 1 }).waitFor();
         for (const details of await page.locator('summary').all()) await details.click();
-        assert.deepEqual(await barriers(page), []);
+        assert.deepEqual(await axeViolations(page), []);
         assert.equal(await isTooWide(page), false);
         await page.getByRole('link', { name: 'All clusters' }).click();
       }
@@ -115,7 +115,7 @@ describe('the kubectl etcd ui page', () => {
   });
 
   test('filters by text and state with the keyboard, and keeps the filter across refreshes and reloads', async () => {
-    const { page, wrong } = await open({});
+    const { page, problems: wrong } = await open({});
     await page.keyboard.press('Tab');
     await page.keyboard.type('team');
     await nextRefresh(page);
@@ -124,7 +124,7 @@ describe('the kubectl etcd ui page', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.press('ArrowRight');
     assert.deepEqual(await listed(page), ['orders']);
-    assert.deepEqual(await barriers(page), []);
+    assert.deepEqual(await axeViolations(page), []);
     await page.reload();
     await page.getByText('Showing 1 of 4 clusters.').waitFor();
     assert.equal(await page.getByRole('searchbox').inputValue(), 'team-a');
@@ -162,7 +162,7 @@ describe('the kubectl etcd ui page', () => {
 
   test('opens through the redirect file and can then be reloaded', async () => {
     const file = join(directory, 'open.html');
-    await writeFile(file, leadingTo(address));
+    await writeFile(file, redirectHtml(address));
     const page = await browser.newPage();
     await page.goto(`file://${file}`);
     await page.getByRole('link', { name: 'demo', exact: true }).waitFor();
@@ -172,9 +172,9 @@ describe('the kubectl etcd ui page', () => {
   });
 
   test('renders cluster data as text, never as markup', async () => {
-    const { page, wrong } = await open({});
+    const { page, problems: wrong } = await open({});
     await page.getByRole('link', { name: 'demo', exact: true }).click();
-    await page.getByText(HOSTILE).waitFor();
+    await page.getByText(XSS_PAYLOAD).waitFor();
     assert.equal(await page.title(), 'demo: healthy');
     assert.deepEqual(wrong, []);
     await page.context().close();

@@ -13,16 +13,16 @@ import { peers } from '../../runtime/adapters/peers.ts';
 import { peersName } from '../../runtime/core/cluster/trust.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
-import type { Place } from './etcd-lab.ts';
+import type { MemberAddress } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
 
-const ca = issue({ subject: 'shared', authority: true });
+const ca = issue({ subject: 'shared', isCA: true });
 /**
  * The peer certificate that cert-manager issues for a cluster. etcd resolves `localhost` to verify the caller's
  * address.
  */
-const memberOf = (cluster: string, namespace: string): Identity => {
+const peerCertificateFor = (cluster: string, namespace: string): Identity => {
   const { dnsNames } = peerNames({ cluster, namespace, domain: 'cluster.local' });
   return issue({
     subject: '',
@@ -31,11 +31,11 @@ const memberOf = (cluster: string, namespace: string): Identity => {
     dnsNames: [...dnsNames, 'localhost'],
   });
 };
-const own = memberOf('demo', 'team-a');
+const own = peerCertificateFor('demo', 'team-a');
 
 /** Uses a host name in the peer URL, because the certificates in this test have no IP SANs. */
-const placeOf = async (name: string): Promise<Place> => {
-  const place = await freePlace(name);
+const peerAddress = async (name: string): Promise<MemberAddress> => {
+  const place = await freeAddress(name);
   return { ...place, peerURL: place.peerURL.replace('http://127.0.0.1', 'https://localhost') };
 };
 
@@ -45,12 +45,12 @@ const NAME = peersName('demo', 'team-a');
 const start = async (
   bench: EtcdWorkbench,
   version: string,
-  place: Place,
+  place: MemberAddress,
   {
     allowedName,
     members = [place],
     joinsAutoTls = false,
-  }: { allowedName?: string; members?: readonly Place[]; joinsAutoTls?: boolean },
+  }: { allowedName?: string; members?: readonly MemberAddress[]; joinsAutoTls?: boolean },
 ): Promise<EtcdProcess> => {
   const file = async (name: string, text: string): Promise<string> => {
     await bench.write(text, place.name, name);
@@ -64,7 +64,7 @@ const start = async (
     ...present({ allowedName }),
   };
   const initialCluster = members.map(({ name, peerURL }) => ({ name, peerURL }));
-  const config = configOf(version, place, bench.path(place.name, 'data'), {
+  const config = buildConfig(version, place, bench.path(place.name, 'data'), {
     token: 'contract',
     state: joinsAutoTls ? 'existing' : 'new',
     initialCluster,
@@ -74,7 +74,7 @@ const start = async (
 };
 
 /** The status code of a peer request, or the error that closed the connection. */
-const askAs = async ({ certificate, key }: Identity, peerURL: string): Promise<string> => {
+const requestAs = async ({ certificate, key }: Identity, peerURL: string): Promise<string> => {
   const call = request(`${peerURL}/members`, { ca: ca.certificate, cert: certificate, key, servername: 'localhost' });
   call.end();
   try {
@@ -87,7 +87,7 @@ const askAs = async ({ certificate, key }: Identity, peerURL: string): Promise<s
   }
 };
 
-const greetAs = ({ certificate, key }: Identity, { peerURL }: Place) =>
+const handshakeAs = ({ certificate, key }: Identity, { peerURL }: MemberAddress) =>
   peers.greet(
     { host: '127.0.0.1', port: Number(new URL(peerURL).port) },
     {
@@ -102,9 +102,9 @@ const greetAs = ({ certificate, key }: Identity, { peerURL }: Place) =>
 for (const version of memberEtcdVersions) {
   test(`a new member of etcd ${version} joins an old one with --peer-auto-tls, using an undocumented configuration key`, async () => {
     await using bench = await EtcdWorkbench.open();
-    const members = [await placeOf('old'), await placeOf('new')] as const;
+    const members = [await peerAddress('old'), await peerAddress('new')] as const;
     const [old, joining] = members;
-    const config = configOf(version, old, bench.path('old', 'data'), {
+    const config = buildConfig(version, old, bench.path('old', 'data'), {
       token: 'old',
       state: 'new',
       initialCluster: [old],
@@ -114,45 +114,47 @@ for (const version of memberEtcdVersions) {
       'old',
       `${etcdConfigFile(config)}peer-transport-security: {auto-tls: true}\n`,
     );
-    await running.saw(/serving client traffic/);
-    assert.deepEqual(await greetAs(own, old), { distrusted: 'DEPTH_ZERO_SELF_SIGNED_CERT', refuses: false });
+    await running.waitForLine(/serving client traffic/);
+    assert.deepEqual(await handshakeAs(own, old), { distrusted: 'DEPTH_ZERO_SELF_SIGNED_CERT', refuses: false });
     const body = JSON.stringify({ peerURLs: [joining.peerURL], isLearner: true });
     assert.ok((await fetch(`${old.clientURL}/v3/cluster/member/add`, { method: 'POST', body })).ok);
-    await (await start(bench, version, joining, { members, joinsAutoTls: true })).saw(/ready to serve client requests/);
+    await (await start(bench, version, joining, { members, joinsAutoTls: true })).waitForLine(
+      /ready to serve client requests/,
+    );
   });
 
   describe(`a member of etcd ${version} whose CA also signs for other clusters`, () => {
     test('accepts members of its own cluster and rejects those of other clusters', async () => {
       await using bench = await EtcdWorkbench.open();
-      const place = await placeOf('m0');
+      const place = await peerAddress('m0');
       const member = await start(bench, version, place, { allowedName: NAME });
-      await member.saw(/ready to serve client requests/);
-      assert.equal(await askAs(own, place.peerURL), '200');
-      assert.deepEqual(await greetAs(own, place), { distrusted: undefined, refuses: false });
-      assert.equal((await greetAs(issue({ subject: 'stranger' }), place)).refuses, true);
-      for (const foreign of [memberOf('demo', 'team-b'), memberOf('other', 'team-a')]) {
-        assert.match(await askAs(foreign, place.peerURL), /ALERT_BAD_CERTIFICATE|ECONNRESET/);
+      await member.waitForLine(/ready to serve client requests/);
+      assert.equal(await requestAs(own, place.peerURL), '200');
+      assert.deepEqual(await handshakeAs(own, place), { distrusted: undefined, refuses: false });
+      assert.equal((await handshakeAs(issue({ subject: 'stranger' }), place)).refuses, true);
+      for (const foreign of [peerCertificateFor('demo', 'team-b'), peerCertificateFor('other', 'team-a')]) {
+        assert.match(await requestAs(foreign, place.peerURL), /ALERT_BAD_CERTIFICATE|ECONNRESET/);
       }
     });
 
     test('accepts members of any cluster if no allowed name is set', async () => {
       await using bench = await EtcdWorkbench.open();
-      const place = await placeOf('m0');
+      const place = await peerAddress('m0');
       const member = await start(bench, version, place, {});
-      await member.saw(/ready to serve client requests/);
-      assert.equal(await askAs(memberOf('demo', 'team-b'), place.peerURL), '200');
+      await member.waitForLine(/ready to serve client requests/);
+      assert.equal(await requestAs(peerCertificateFor('demo', 'team-b'), place.peerURL), '200');
     });
 
     test('bootstraps with a member that checks no names, as during an operator upgrade', async () => {
       await using bench = await EtcdWorkbench.open();
-      const members = [await placeOf('old'), await placeOf('new')] as const;
+      const members = [await peerAddress('old'), await peerAddress('new')] as const;
       const [before, after] = members;
       const running = await Promise.all([
         start(bench, version, before, { members }),
         start(bench, version, after, { members, allowedName: NAME }),
       ]);
       // Two members serve only if each can reach the other.
-      for (const member of running) await member.saw(/ready to serve client requests/);
+      for (const member of running) await member.waitForLine(/ready to serve client requests/);
     });
   });
 }

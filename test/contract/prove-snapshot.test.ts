@@ -11,7 +11,7 @@ import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { fetchProof } from '../../runtime/agent/prove-snapshot.ts';
 import { takeSnapshot } from '../../runtime/agent/take-snapshot.ts';
-import { COMPARE, type ProofOrder, proofJob, RESTORE, SERVE } from '../../runtime/core/snapshots/proof-job.ts';
+import { COMPARE, type ProofRequest, proofJob, RESTORE, SERVE } from '../../runtime/core/snapshots/proof-job.ts';
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { manifestKey, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
@@ -21,21 +21,24 @@ import { etcdBinary } from './etcd-process.ts';
 import { realEtcd } from './etcd-real.ts';
 
 const root = join(import.meta.dirname, '../..');
-const folder = await mkdtemp(join(tmpdir(), 'prove-snapshot-'));
-after(() => rm(folder, { recursive: true, force: true }));
-const store = createFileStore({ root: folder, name: 'backups' });
+const directory = await mkdtemp(join(tmpdir(), 'prove-snapshot-'));
+after(() => rm(directory, { recursive: true, force: true }));
+const store = createFileStore({ root: directory, name: 'backups' });
 
-const run = (program: string, words: readonly string[], env: Record<string, string>): Promise<number> =>
+const run = (binary: string, args: readonly string[], env: Record<string, string>): Promise<number> =>
   new Promise((done) => {
-    execFile(program, [...words], { env, timeout: 60_000 }, (error) =>
+    execFile(binary, [...args], { env, timeout: 60_000 }, (error) =>
       done(error === null ? 0 : typeof error.code === 'number' ? error.code : -1),
     );
   });
 
 /** Runs the Pod's containers as the kubelet would, with local directories as mounts and loopback as the network. */
-const proven = async (key: string, manifest: SnapshotManifest): Promise<ProofReport | { readonly restore: number }> => {
-  const work = await mkdtemp(join(folder, 'work-'));
-  const order: ProofOrder = {
+const runRestoreTest = async (
+  key: string,
+  manifest: SnapshotManifest,
+): Promise<ProofReport | { readonly restore: number }> => {
+  const work = await mkdtemp(join(directory, 'work-'));
+  const order: ProofRequest = {
     source: { kind: 'pvc', claimName: 'backups', subPath: key },
     snapshotUID: manifest.snapshotUID,
     sha256: manifest.sha256,
@@ -60,28 +63,28 @@ const proven = async (key: string, manifest: SnapshotManifest): Promise<ProofRep
     installation: DEFAULT_INSTALLATION,
   });
   const [client, peer] = await freePorts(2);
-  const programs = dirname(await etcdBinary(etcdVersion));
-  const here = (text: string): string =>
+  const binaryDirectory = dirname(await etcdBinary(etcdVersion));
+  const localize = (text: string): string =>
     text
       .replaceAll('/proof/work', work)
       .replaceAll(':2379', `:${client}`)
       .replaceAll(':2380', `:${peer}`)
-      .replace('/usr/local/bin/etcd', join(programs, 'etcd'))
+      .replace('/usr/local/bin/etcd', join(binaryDirectory, 'etcd'))
       .replace('/usr/local/bin/node', process.execPath)
       .replace('/opt/etcd-operator/lib/agent.mjs', join(root, 'runtime/agent/main.ts'));
   const { initContainers = [], containers = [] } = job.spec?.template.spec ?? {};
-  const wordsOf = (name: string): string[] =>
-    ([...initContainers, ...containers].find((one: Container) => one.name === name)?.command ?? []).map(here);
+  const commandOf = (name: string): string[] =>
+    ([...initContainers, ...containers].find((one: Container) => one.name === name)?.command ?? []).map(localize);
 
-  const [etcdutl = '', ...restore] = wordsOf(RESTORE);
+  const [etcdutl = '', ...restore] = commandOf(RESTORE);
   const restored = await run(etcdutl, restore, {});
   if (restored !== 0) return { restore: restored };
-  const [etcd = '', ...serve] = wordsOf(SERVE);
+  const [etcd = '', ...serve] = commandOf(SERVE);
   const sidecar: ChildProcess = spawn(etcd, serve, { stdio: 'ignore', env: {} });
   await once(sidecar, 'spawn');
   const report = join(work, 'termination-log');
   try {
-    const [node = '', ...compare] = wordsOf(COMPARE);
+    const [node = '', ...compare] = commandOf(COMPARE);
     await run(node, compare, {
       PATH: process.env.PATH ?? '',
       ETCD_OPERATOR_TERMINATION_LOG: report,
@@ -97,7 +100,7 @@ for (const version of memberEtcdVersions) {
   describe(`the restore test of an etcd ${version} snapshot`, () => {
     test('passes if the data matches the manifest, and fails if any value differs', async () => {
       await using lab = await realEtcd(version).open();
-      const place = await lab.place('m0');
+      const place = await lab.allocateAddress('m0');
       await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
       const client = lab.clients.at({ url: place.clientURL });
       while ((await client.status().catch(() => undefined))?.leaderId === undefined);
@@ -105,7 +108,7 @@ for (const version of memberEtcdVersions) {
       await client.delete('key-7');
       await client.compact((await client.status()).revision - 3n);
       const { clusterId } = await client.status();
-      const taken = (uid: string, password?: string) =>
+      const snapshotAs = (uid: string, password?: string) =>
         takeSnapshot(
           {
             snapshot: { name: `s-${uid}`, uid },
@@ -121,8 +124,8 @@ for (const version of memberEtcdVersions) {
           },
         );
 
-      const { key, manifest } = await taken('11111111');
-      const passed = await proven(key, manifest);
+      const { key, manifest } = await snapshotAs('11111111');
+      const passed = await runRestoreTest(key, manifest);
       assert.ok('done' in passed && passed.done, JSON.stringify(passed));
       assert.deepEqual(passed.compared, ['sha256', 'revision', 'keys', 'hashKv']);
       assert.deepEqual([passed.keys, passed.hash, passed.etcdVersion], ['29', manifest.hashKv?.hash, version]);
@@ -134,8 +137,8 @@ for (const version of memberEtcdVersions) {
 
       // The restore test compares the data with the manifest, so a wrong manifest value must fail it.
       const rewritten = async (change: Partial<SnapshotManifest>): Promise<unknown> => {
-        await writeFile(join(folder, manifestKey(key)), JSON.stringify({ ...manifest, ...change }));
-        const report = await proven(key, manifest);
+        await writeFile(join(directory, manifestKey(key)), JSON.stringify({ ...manifest, ...change }));
+        const report = await runRestoreTest(key, manifest);
         return 'done' in report && !report.done ? report.reason : report;
       };
       assert.equal(await rewritten({ keys: '30' }), 'Different');
@@ -146,33 +149,33 @@ for (const version of memberEtcdVersions) {
       assert.equal(await rewritten({ revision: '4000' }), 'Different');
       assert.equal(await rewritten({ snapshotUID: 'another' }), 'SnapshotDamaged');
       const { keys: _, hashKv: __, ...older } = manifest;
-      await writeFile(join(folder, manifestKey(key)), JSON.stringify(older));
-      const less = await proven(key, manifest);
+      await writeFile(join(directory, manifestKey(key)), JSON.stringify(older));
+      const less = await runRestoreTest(key, manifest);
       assert.ok('done' in less && less.done, JSON.stringify(less));
       assert.deepEqual(less.compared, ['sha256', 'revision'], 'an older manifest has fewer values to compare');
-      await writeFile(join(folder, manifestKey(key)), JSON.stringify(manifest));
+      await writeFile(join(directory, manifestKey(key)), JSON.stringify(manifest));
 
-      const bytes = await readFile(join(folder, key));
+      const bytes = await readFile(join(directory, key));
       const at = Math.floor(bytes.length / 2);
       bytes[at] = (bytes[at] ?? 0) ^ 4;
-      await writeFile(join(folder, key), bytes);
-      const flipped = await proven(key, manifest);
+      await writeFile(join(directory, key), bytes);
+      const flipped = await runRestoreTest(key, manifest);
       assert.ok('done' in flipped && !flipped.done);
       assert.equal(flipped.reason, 'SnapshotDamaged');
       assert.ok(flipped.message.includes(store.uri(key)), flipped.message);
-      await rm(join(folder, manifestKey(key)));
-      assert.equal(((await proven(key, manifest)) as { reason?: string }).reason, 'NotFound');
+      await rm(join(directory, manifestKey(key)));
+      assert.equal(((await runRestoreTest(key, manifest)) as { reason?: string }).reason, 'NotFound');
 
       // Large databases are not hashed, because the member would not serve clients meanwhile.
       while ((await client.status()).dbSizeInUse <= 32n << 20n) await client.put('large', 'x'.repeat(1 << 20));
-      const unhashed = await taken('33333333');
+      const unhashed = await snapshotAs('33333333');
       assert.equal(unhashed.manifest.hashKv, undefined);
-      assert.partialDeepStrictEqual(await proven(unhashed.key, unhashed.manifest), { done: true, keys: '30' });
+      assert.partialDeepStrictEqual(await runRestoreTest(unhashed.key, unhashed.manifest), { done: true, keys: '30' });
     });
 
     test("needs no password, because the cluster's password may have changed since", async () => {
       await using lab = await realEtcd(version).open();
-      const place = await lab.place('m0');
+      const place = await lab.allocateAddress('m0');
       await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
       const open = lab.clients.at({ url: place.clientURL });
       while ((await open.status().catch(() => undefined))?.leaderId === undefined);
@@ -196,7 +199,7 @@ for (const version of memberEtcdVersions) {
           now: () => new Date(),
         },
       );
-      const report = await proven(key, manifest);
+      const report = await runRestoreTest(key, manifest);
       assert.ok('done' in report && report.done, JSON.stringify(report));
       assert.deepEqual(report.compared, ['sha256', 'revision', 'keys', 'hashKv']);
       const forged = createMemberClient({ url: place.clientURL, token: 'a.b.c' });

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
-import { applyRetention, type RetentionOrder } from '../../runtime/agent/apply-retention.ts';
+import { applyRetention, type RetentionRequest } from '../../runtime/agent/apply-retention.ts';
 import { artifactKey, manifestKey, manifestText, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
 import { type SnapshotStore, StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { connect } from '../cluster/cluster.ts';
-import { bucketIn } from '../e2e/bucket.ts';
+import { ensureBucket } from '../e2e/bucket.ts';
 
 const HOUR = 3_600_000;
 const now = Date.parse('2026-11-30T12:00:00Z');
@@ -22,10 +22,10 @@ async function* one(text: string): AsyncGenerator<Uint8Array> {
 const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => {
   describe(`retention on ${name}`, () => {
     /** Each test uses its own prefix, like teams that share a bucket. */
-    const begin = async () => {
+    const setUp = async () => {
       const store = await open();
       const prefix = `retention-${randomBytes(4).toString('hex')}`;
-      const order: RetentionOrder = {
+      const order: RetentionRequest = {
         schedule: 'nightly',
         clusterUID: 'c1',
         namespace: 'shop',
@@ -65,7 +65,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
     const pairs = (keys: readonly string[]): string[] => keys.flatMap((key) => [key, manifestKey(key)]).sort();
 
     test('removes the database and manifest of each snapshot that no rule keeps, and nothing else', async () => {
-      const { store, prefix, order, snapshot, keys } = await begin();
+      const { store, prefix, order, snapshot, keys } = await setUp();
       const own = [await snapshot(1), await snapshot(2), await snapshot(3), await snapshot(4)];
       const foreign = [
         await snapshot(50, { schedule: 'weekly' }),
@@ -73,12 +73,12 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
         await snapshot(52, { cluster: 'invoices' }),
         await snapshot(53, { namespace: 'shop-of-others' }),
       ];
-      const byHand = await snapshot(54);
-      const { schedule: _, ...asked } = JSON.parse(
-        Buffer.concat(await Array.fromAsync(store.read(manifestKey(byHand)))).toString(),
+      const manual = await snapshot(54);
+      const { schedule: _, ...unscheduled } = JSON.parse(
+        Buffer.concat(await Array.fromAsync(store.read(manifestKey(manual)))).toString(),
       );
-      await store.remove(manifestKey(byHand));
-      await store.put(manifestKey(byHand), one(JSON.stringify(asked)), { owner: 'somebody' });
+      await store.remove(manifestKey(manual));
+      await store.put(manifestKey(manual), one(JSON.stringify(unscheduled)), { owner: 'somebody' });
       const strays = [
         'README.txt',
         'shop/orders/notes.db',
@@ -90,13 +90,13 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
       const outcome = await applyRetention({ ...order, rules: { keepLast: 2 } }, store, now);
       assert.deepEqual(outcome.removed, ['nightly-3', 'nightly-4']);
       assert.deepEqual([outcome.count, outcome.sizeBytes], [2, 200n]);
-      const left = [...pairs([...own.slice(0, 2), ...foreign, byHand]), ...strays.map((stray) => `${prefix}/${stray}`)];
+      const left = [...pairs([...own.slice(0, 2), ...foreign, manual]), ...strays.map((stray) => `${prefix}/${stray}`)];
       assert.deepEqual(await keys(), left.sort());
       store.close();
     });
 
     test('finishes removing a partially removed snapshot on the next run', async () => {
-      const { store, order, snapshot, keys } = await begin();
+      const { store, order, snapshot, keys } = await setUp();
       const [newest] = [await snapshot(1), await snapshot(2), await snapshot(3)];
       const rules = { keepLast: 1 };
       let removals = 0;
@@ -118,7 +118,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
     });
 
     test('removes nothing while there is no complete snapshot, and never a snapshot dated in the future', async () => {
-      const { store, order, snapshot, keys } = await begin();
+      const { store, order, snapshot, keys } = await setUp();
       const first = await snapshot(30);
       await store.remove(first);
       const rules = { keepLast: 1, maxAgeMs: HOUR };
@@ -136,5 +136,5 @@ const volume = await mkdtemp(join(tmpdir(), 'retention-'));
 after(() => rm(volume, { recursive: true, force: true }));
 retentionOn('a volume', async () => createFileStore({ root: volume, name: 'backups' }));
 
-const bucket = await bucketIn(await connect({ addons: ['s3'], progress: () => undefined }), 'contract');
+const bucket = await ensureBucket(await connect({ addons: ['s3'], progress: () => undefined }), 'contract');
 retentionOn('S3', async () => bucket.open());

@@ -11,13 +11,13 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { type EtcdClients, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
-import type { Place, Start } from './etcd-lab.ts';
+import type { MemberAddress, StartOptions } from './etcd-lab.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
-import { configOf, freePlace } from './etcd-real.ts';
-import { eventually } from './patience.ts';
+import { buildConfig, freeAddress } from './etcd-real.ts';
+import { eventually } from './eventually.ts';
 
 const HOST = 'member.demo.team-a.svc';
-const ca = issue({ subject: 'clients', authority: true });
+const ca = issue({ subject: 'clients', isCA: true });
 const server = issue({ subject: 'server', issuer: ca, usages: [SERVER_AUTH, CLIENT_AUTH], dnsNames: [HOST] });
 const client = (commonName?: string): Identity =>
   issue({
@@ -27,7 +27,7 @@ const client = (commonName?: string): Identity =>
     ...present({ commonName }),
   });
 
-const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
+const assertFailsWith = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
   const failure = await call.then(
     () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
@@ -37,7 +37,7 @@ const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise
 };
 
 /** Runs members that require a certificate from every client. */
-class Secured implements AsyncDisposable {
+class MutualTlsCluster implements AsyncDisposable {
   readonly #bench: EtcdWorkbench;
   readonly #clients: EtcdClients = createEtcdClients();
   readonly #version: string;
@@ -47,16 +47,16 @@ class Secured implements AsyncDisposable {
     this.#version = version;
   }
 
-  static async open(version: string): Promise<Secured> {
-    return new Secured(await EtcdWorkbench.open(), version);
+  static async open(version: string): Promise<MutualTlsCluster> {
+    return new MutualTlsCluster(await EtcdWorkbench.open(), version);
   }
 
-  async place(name: string): Promise<Place> {
-    const place = await freePlace(name);
+  async place(name: string): Promise<MemberAddress> {
+    const place = await freeAddress(name);
     return { ...place, clientURL: place.clientURL.replace('http:', 'https:') };
   }
 
-  async start(place: Place, members: readonly Place[], state: Start['state']): Promise<void> {
+  async start(place: MemberAddress, members: readonly MemberAddress[], state: StartOptions['state']): Promise<void> {
     const file = async (name: string, text: string): Promise<string> => {
       await this.#bench.write(text, place.name, name);
       return this.#bench.path(place.name, name);
@@ -68,7 +68,7 @@ class Secured implements AsyncDisposable {
       clientCertAuth: true,
     };
     const initialCluster = members.map(({ name, peerURL }) => ({ name, peerURL }));
-    const config = configOf(this.#version, place, this.#bench.path(place.name, 'data'), {
+    const config = buildConfig(this.#version, place, this.#bench.path(place.name, 'data'), {
       token: 'contract',
       state,
       initialCluster,
@@ -76,7 +76,7 @@ class Secured implements AsyncDisposable {
     await this.#bench.start(this.#version, place.name, etcdConfigFile({ ...config, clientTls }));
   }
 
-  as({ clientURL }: Place, { certificate, key }: Identity, password?: string): EtcdMemberClient {
+  as({ clientURL }: MemberAddress, { certificate, key }: Identity, password?: string): EtcdMemberClient {
     return this.#clients.at({
       url: clientURL,
       tls: {
@@ -98,7 +98,7 @@ class Secured implements AsyncDisposable {
 for (const version of memberEtcdVersions) {
   describe(`a client certificate on etcd ${version} with authentication enabled`, () => {
     test('with the common name root authenticates as root on voters and learners, without a password', async () => {
-      await using secured = await Secured.open(version);
+      await using secured = await MutualTlsCluster.open(version);
       const [voter, learner] = [await secured.place('m0'), await secured.place('m1')];
       await secured.start(voter, [voter], 'new');
       const root = secured.as(voter, client('root'));
@@ -121,7 +121,7 @@ for (const version of memberEtcdVersions) {
       await root.userChangePassword('root', 'known');
       await secured.as(voter, client(), 'known').put('a', 'c');
       // etcd rejects new passwords longer than 72 bytes, but ignores the excess at login.
-      await refuses(root.userChangePassword('root', 'x'.repeat(73)), 'Unknown');
+      await assertFailsWith(root.userChangePassword('root', 'x'.repeat(73)), 'Unknown');
       await root.userChangePassword('root', 'x'.repeat(72));
       await secured.as(voter, client(), 'x'.repeat(88)).put('a', 'c');
       await root.authDisable();
@@ -129,7 +129,7 @@ for (const version of memberEtcdVersions) {
     });
 
     test('with another or no common name has no root permissions, although some calls succeed', async () => {
-      await using secured = await Secured.open(version);
+      await using secured = await MutualTlsCluster.open(version);
       const voter = await secured.place('m0');
       await secured.start(voter, [voter], 'new');
       const root = secured.as(voter, client('root'));
@@ -146,12 +146,12 @@ for (const version of memberEtcdVersions) {
         assert.equal((await nobody.memberList({ linearizable: true })).members.length, 1);
         assert.deepEqual(await nobody.alarms(), []);
         assert.equal(await nobody.authStatus(), 'onForOthers', name);
-        await refuses(nobody.put('a', 'b'), 'PermissionDenied');
-        await refuses(nobody.memberPromote('1'), name === undefined ? 'AuthRequired' : 'PermissionDenied');
+        await assertFailsWith(nobody.put('a', 'b'), 'PermissionDenied');
+        await assertFailsWith(nobody.memberPromote('1'), name === undefined ? 'AuthRequired' : 'PermissionDenied');
       }
       // A user name and password take precedence over the certificate's common name.
       await secured.as(voter, client('shop'), 'known').put('a', 'b');
-      await refuses(secured.as(voter, client('root'), 'wrong').put('a', 'b'), 'InvalidAuth');
+      await assertFailsWith(secured.as(voter, client('root'), 'wrong').put('a', 'b'), 'InvalidAuth');
     });
   });
 }

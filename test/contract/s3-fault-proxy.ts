@@ -22,7 +22,7 @@ export type Operation =
   | 'ListUploads'
   | 'Other';
 
-export type Asked = {
+export type ProxiedRequest = {
   readonly operation: Operation;
   /** The key of the object, without the bucket. */
   readonly key: string;
@@ -32,14 +32,14 @@ export type Asked = {
 
 export type Fault =
   /** Respond in place of the server. Without a code the response has no body, like a response to HEAD. */
-  | { readonly answer: number; readonly code?: string; readonly headers?: Readonly<Record<string, string>> }
+  | { readonly respondWith: number; readonly code?: string; readonly headers?: Readonly<Record<string, string>> }
   /** Close the connection after this many bytes of the request body. */
   | { readonly cutRequestAfter: number }
   /**
    * Forward the whole request, but close the connection after this many bytes of the response body (0: before the
    * headers).
    */
-  | { readonly cutAnswerAfter: number }
+  | { readonly cutResponseAfter: number }
   /** Send this many bytes of the response body (0: no response at all), then leave the connection open and idle. */
   | { readonly stallAfter: number }
   /** Throttle bodies to this rate in both directions. */
@@ -51,9 +51,9 @@ export type FaultProxy = AsyncDisposable & {
   readonly port: number;
   readonly url: string;
   /** Selects the fault for each request. Undefined forwards the request unchanged. */
-  rule: (asked: Asked) => Fault | undefined;
+  rule: (asked: ProxiedRequest) => Fault | undefined;
   /** All requests so far. */
-  readonly asked: readonly Asked[];
+  readonly requests: readonly ProxiedRequest[];
   /** Closes all connections and refuses new ones, until `up` is called. */
   down(): Promise<void>;
   up(): Promise<void>;
@@ -99,7 +99,7 @@ const gate = (bytes: number, then: () => void): Transform => {
 };
 
 const SLICE_MS = 50;
-const slowly = (bytesPerSecond: number): Transform =>
+const throttle = (bytesPerSecond: number): Transform =>
   new Transform({
     async transform(chunk: Buffer, _, done) {
       const slice = Math.max(1, Math.round((bytesPerSecond * SLICE_MS) / 1_000));
@@ -111,12 +111,12 @@ const slowly = (bytesPerSecond: number): Transform =>
     },
   });
 
-const passing = (): Transform => new Transform({ transform: (chunk, _, done) => done(null, chunk) });
+const passThrough = (): Transform => new Transform({ transform: (chunk, _, done) => done(null, chunk) });
 
 /** Proxies to the URL `target`, listening on the address `listen` (loopback by default). */
 export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<FaultProxy> => {
   const to = new URL(target);
-  const asked: Asked[] = [];
+  const asked: ProxiedRequest[] = [];
   const counts = new Map<Operation, number>();
   let rule: FaultProxy['rule'] = () => undefined;
 
@@ -132,14 +132,14 @@ export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<
     asked.push(what);
     const fault: Fault = rule(what) ?? { withoutHeader: '' };
 
-    if ('answer' in fault) {
+    if ('respondWith' in fault) {
       // Drain the request first, or a client that is still writing could see a reset instead of the response.
       for await (const _ of incoming);
       const xml = `<?xml version="1.0" encoding="UTF-8"?><Error><Code>${fault.code}</Code><Message>injected</Message></Error>`;
       const body = fault.code === undefined || incoming.method === 'HEAD' ? '' : xml;
       // Omit the Date header, which the S3 client uses to correct clock skew.
       outgoing.sendDate = false;
-      outgoing.writeHead(fault.answer, { 'content-type': 'application/xml', ...fault.headers }).end(body);
+      outgoing.writeHead(fault.respondWith, { 'content-type': 'application/xml', ...fault.headers }).end(body);
       return;
     }
     const cut = (): void => void socket.destroy();
@@ -159,32 +159,32 @@ export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<
       'cutRequestAfter' in fault
         ? gate(fault.cutRequestAfter, cut)
         : 'bytesPerSecond' in fault
-          ? slowly(fault.bytesPerSecond)
-          : passing();
+          ? throttle(fault.bytesPerSecond)
+          : passThrough();
     socket.once('close', () => onward.destroy());
     // If the server closes the connection in the middle of a body, the proxy does the same to the client.
     const sent = pipeline(incoming, upward, onward).catch(cut);
-    const [answer] = (await once(onward, 'response')) as [IncomingMessage];
-    if ('cutAnswerAfter' in fault && fault.cutAnswerAfter === 0) {
-      for await (const _ of answer);
+    const [response] = (await once(onward, 'response')) as [IncomingMessage];
+    if ('cutResponseAfter' in fault && fault.cutResponseAfter === 0) {
+      for await (const _ of response);
       cut();
       return;
     }
-    const headers = { ...answer.headers };
+    const headers = { ...response.headers };
     if ('withoutHeader' in fault) {
       delete headers[fault.withoutHeader];
       outgoing.sendDate = fault.withoutHeader !== 'date';
     }
-    outgoing.writeHead(answer.statusCode ?? 502, headers);
+    outgoing.writeHead(response.statusCode ?? 502, headers);
     const downward =
-      'cutAnswerAfter' in fault
-        ? gate(fault.cutAnswerAfter, cut)
+      'cutResponseAfter' in fault
+        ? gate(fault.cutResponseAfter, cut)
         : 'stallAfter' in fault
           ? gate(fault.stallAfter, () => undefined)
           : 'bytesPerSecond' in fault
-            ? slowly(fault.bytesPerSecond)
-            : passing();
-    await pipeline(answer, downward, outgoing);
+            ? throttle(fault.bytesPerSecond)
+            : passThrough();
+    await pipeline(response, downward, outgoing);
     await sent;
   };
 
@@ -215,7 +215,7 @@ export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<
     set rule(next) {
       rule = next;
     },
-    asked,
+    requests: asked,
     up,
     down,
     [Symbol.asyncDispose]: down,

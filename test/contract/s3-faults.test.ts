@@ -12,9 +12,9 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
-import { StoreError, type StoreErrorReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
+import { STORE_ERROR_ADVICE, StoreError, type StoreErrorReason } from '../../runtime/ports/snapshot-store.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
-import { type Asked, type Fault, faultProxy, type Operation } from './s3-fault-proxy.ts';
+import { type Fault, faultProxy, type Operation, type ProxiedRequest } from './s3-fault-proxy.ts';
 import { s3Server } from './s3-process.ts';
 
 const MIB = 1024 * 1024;
@@ -41,16 +41,16 @@ async function* inChunks(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 }
 const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-const always = (operation: Operation, fault: Fault) => (asked: Asked) =>
-  asked.operation === operation ? fault : undefined;
+const always = (operation: Operation, fault: Fault) => (request: ProxiedRequest) =>
+  request.operation === operation ? fault : undefined;
 /** Injects the fault only into the first `times` requests of this operation. */
-const atFirst = (operation: Operation, times: number, fault: Fault) => {
+const firstTimes = (operation: Operation, times: number, fault: Fault) => {
   let met = 0;
-  return (asked: Asked) => (asked.operation === operation && met++ < times ? fault : undefined);
+  return (request: ProxiedRequest) => (request.operation === operation && met++ < times ? fault : undefined);
 };
 
 let numbered = 0;
-const stored = async (bytes: Uint8Array, options?: Parameters<typeof open>[0], signal?: AbortSignal) => {
+const upload = async (bytes: Uint8Array, options?: Parameters<typeof open>[0], signal?: AbortSignal) => {
   numbered += 1;
   const key = `n/c/${numbered}.db`;
   const store = open(options);
@@ -63,75 +63,85 @@ const stored = async (bytes: Uint8Array, options?: Parameters<typeof open>[0], s
     store.close();
   }
 };
-const thereIs = async (key: string) => {
+const storedState = async (key: string) => {
   const { keys, uploads } = await s3.contents(bucket);
   return { whole: keys.includes(key), parts: uploads.filter((one) => one === key).length };
 };
 
 describe('an upload with faults', () => {
   const failing: readonly (readonly [string, Operation, Fault, StoreErrorReason])[] = [
-    ['503 for every part', 'UploadPart', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
-    ['500 for every part', 'UploadPart', { answer: 500, code: 'InternalError' }, 'Unavailable'],
-    ['429 for every part', 'UploadPart', { answer: 429, code: 'TooManyRequests' }, 'Unavailable'],
-    ['500 on completing the upload', 'CompleteUpload', { answer: 500, code: 'InternalError' }, 'Unavailable'],
-    ['503 on creating the upload', 'CreateUpload', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
-    ['an upload aborted by another client', 'CompleteUpload', { answer: 404, code: 'NoSuchUpload' }, 'Unavailable'],
+    ['503 for every part', 'UploadPart', { respondWith: 503, code: 'SlowDown' }, 'Unavailable'],
+    ['500 for every part', 'UploadPart', { respondWith: 500, code: 'InternalError' }, 'Unavailable'],
+    ['429 for every part', 'UploadPart', { respondWith: 429, code: 'TooManyRequests' }, 'Unavailable'],
+    ['500 on completing the upload', 'CompleteUpload', { respondWith: 500, code: 'InternalError' }, 'Unavailable'],
+    ['503 on creating the upload', 'CreateUpload', { respondWith: 503, code: 'SlowDown' }, 'Unavailable'],
+    [
+      'an upload aborted by another client',
+      'CompleteUpload',
+      { respondWith: 404, code: 'NoSuchUpload' },
+      'Unavailable',
+    ],
     ['a connection that breaks in the middle of each part', 'UploadPart', { cutRequestAfter: 3 * MIB }, 'Unreachable'],
     ['a server that accepts parts but never responds', 'UploadPart', { stallAfter: 0 }, 'Unreachable'],
     ['a server that never responds', 'HeadObject', { stallAfter: 0 }, 'Unreachable'],
-    ['credentials that can list but not write', 'UploadPart', { answer: 403, code: 'AccessDenied' }, 'AccessDenied'],
-    ['credentials without permission for HeadObject', 'HeadObject', { answer: 403 }, 'AccessDenied'],
-    ['a token that expires mid-upload', 'UploadPart', { answer: 400, code: 'ExpiredToken' }, 'AccessDenied'],
-    ['an exceeded quota', 'UploadPart', { answer: 403, code: 'QuotaExceeded' }, 'Full'],
-    ['a full disk', 'UploadPart', { answer: 507, code: 'XMinioStorageFull' }, 'Full'],
-    ['a full disk without an error code', 'UploadPart', { answer: 507 }, 'Full'],
-    ['a deleted bucket', 'CreateUpload', { answer: 404, code: 'NoSuchBucket' }, 'BucketMissing'],
-    ['clock skew', 'CreateUpload', { answer: 403, code: 'RequestTimeTooSkewed' }, 'ClockSkew'],
+    [
+      'credentials that can list but not write',
+      'UploadPart',
+      { respondWith: 403, code: 'AccessDenied' },
+      'AccessDenied',
+    ],
+    ['credentials without permission for HeadObject', 'HeadObject', { respondWith: 403 }, 'AccessDenied'],
+    ['a token that expires mid-upload', 'UploadPart', { respondWith: 400, code: 'ExpiredToken' }, 'AccessDenied'],
+    ['an exceeded quota', 'UploadPart', { respondWith: 403, code: 'QuotaExceeded' }, 'Full'],
+    ['a full disk', 'UploadPart', { respondWith: 507, code: 'XMinioStorageFull' }, 'Full'],
+    ['a full disk without an error code', 'UploadPart', { respondWith: 507 }, 'Full'],
+    ['a deleted bucket', 'CreateUpload', { respondWith: 404, code: 'NoSuchBucket' }, 'BucketMissing'],
+    ['clock skew', 'CreateUpload', { respondWith: 403, code: 'RequestTimeTooSkewed' }, 'ClockSkew'],
     [
       'a server that does not implement the request',
       'CreateUpload',
-      { answer: 501, code: 'NotImplemented' },
+      { respondWith: 501, code: 'NotImplemented' },
       'Refused',
     ],
   ];
   for (const [what, operation, fault, reason] of failing) {
     test(`${what}: fails with ${reason}, suggests a fix, and leaves neither object nor parts`, async () => {
       proxy.rule = always(operation, fault);
-      const { key, fault: observed } = await stored(large);
+      const { key, fault: observed } = await upload(large);
       proxy.rule = () => undefined;
       assert.ok(observed instanceof StoreError, String(observed));
       assert.equal(observed.reason, reason, observed.message);
-      assert.ok(observed.message.endsWith(storeFaults[reason]), observed.message);
+      assert.ok(observed.message.endsWith(STORE_ERROR_ADVICE[reason]), observed.message);
       assert.ok(!observed.message.includes('only-for-tests'), 'the message contains no secret');
-      assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
+      assert.deepEqual(await storedState(key), { whole: false, parts: 0 });
     });
   }
 
-  const passing: readonly (readonly [string, (asked: Asked) => Fault | undefined])[] = [
-    ['some 503s', atFirst('UploadPart', 3, { answer: 503, code: 'SlowDown' })],
-    ['a connection closed in the middle of a part', atFirst('UploadPart', 1, { cutRequestAfter: 2 * MIB })],
-    ['a part that gets no response', atFirst('UploadPart', 1, { stallAfter: 0 })],
+  const passing: readonly (readonly [string, (request: ProxiedRequest) => Fault | undefined])[] = [
+    ['some 503s', firstTimes('UploadPart', 3, { respondWith: 503, code: 'SlowDown' })],
+    ['a connection closed in the middle of a part', firstTimes('UploadPart', 1, { cutRequestAfter: 2 * MIB })],
+    ['a part that gets no response', firstTimes('UploadPart', 1, { stallAfter: 0 })],
     ['a slow store', always('UploadPart', { bytesPerSecond: 6 * MIB })],
-    ['a store that denies listing uploads', always('ListUploads', { answer: 403, code: 'AccessDenied' })],
-    ['a store that denies listing objects', always('ListObjects', { answer: 403, code: 'AccessDenied' })],
+    ['a store that denies listing uploads', always('ListUploads', { respondWith: 403, code: 'AccessDenied' })],
+    ['a store that denies listing objects', always('ListObjects', { respondWith: 403, code: 'AccessDenied' })],
   ];
   for (const [what, rule] of passing) {
     test(`${what}: succeeds and stores every byte`, async () => {
       proxy.rule = rule;
-      const { key, fault } = await stored(large, { silenceMs: 5_000, maxAttempts: 8 });
+      const { key, fault } = await upload(large, { silenceMs: 5_000, maxAttempts: 8 });
       assert.equal(fault, undefined);
       proxy.rule = () => undefined;
       const store = open({ silenceMs: 10_000 });
       assert.equal(digest(Buffer.concat(await Array.fromAsync(store.read(key)))), digest(large));
       store.close();
-      assert.deepEqual(await thereIs(key), { whole: true, parts: 0 });
+      assert.deepEqual(await storedState(key), { whole: true, parts: 0 });
     });
   }
 
   test('resends lost parts with the right bytes, although it reuses the buffers of completed parts', async () => {
     const huge = randomBytes(5 * 8 * MIB + 1);
     for (const checksums of ['WhenRequired', 'WhenSupported'] as const) {
-      proxy.rule = atFirst('UploadPart', 3, { cutRequestAfter: 6 * MIB });
+      proxy.rule = firstTimes('UploadPart', 3, { cutRequestAfter: 6 * MIB });
       const store = createS3Store({ ...destination, checksums }, { silenceMs: 10_000, maxAttempts: 8 });
       const key = `n/c/${checksums}.db`;
       await store.put(key, inChunks(huge), { owner: 'a', expectedBytes: BigInt(huge.length) });
@@ -139,21 +149,21 @@ describe('an upload with faults', () => {
       assert.equal(digest(Buffer.concat(await Array.fromAsync(store.read(key)))), digest(huge), checksums);
       assert.equal((await store.find(key))?.owner, 'a');
       store.close();
-      assert.deepEqual(await thereIs(key), { whole: true, parts: 0 });
+      assert.deepEqual(await storedState(key), { whole: true, parts: 0 });
     }
   });
 
   test("succeeds despite a wrong local clock, by using the time in the server's response", async (t) => {
     const now = Date.now.bind(Date);
     t.mock.method(Date, 'now', () => now() - 20 * 60_000);
-    const { fault } = await stored(large);
+    const { fault } = await upload(large);
     assert.equal(fault, undefined);
   });
 
   test('waits for a server that is not listening yet', async () => {
     await proxy.down();
     const { fault } = await (async () => {
-      const storing = stored(large.subarray(0, MIB), { silenceMs: 5_000, maxAttempts: 8 });
+      const storing = upload(large.subarray(0, MIB), { silenceMs: 5_000, maxAttempts: 8 });
       await proxy.up();
       return storing;
     })();
@@ -162,17 +172,17 @@ describe('an upload with faults', () => {
 
   test('stops promptly when its Pod terminates, even if the server hangs, and leaves no parts', async () => {
     const ending = new AbortController();
-    proxy.rule = (asked) => {
-      if (asked.operation !== 'UploadPart') return undefined;
+    proxy.rule = (request) => {
+      if (request.operation !== 'UploadPart') return undefined;
       setImmediate(() => ending.abort(new Error('the Pod is terminating')));
       return { stallAfter: 0 };
     };
-    const began = performance.now();
-    const { key, fault } = await stored(large, { silenceMs: 600_000 }, ending.signal);
+    const startedAt = performance.now();
+    const { key, fault } = await upload(large, { silenceMs: 600_000 }, ending.signal);
     assert.ok(fault instanceof Error && !(fault instanceof StoreError), String(fault));
-    assert.ok(performance.now() - began < 20_000, "the upload stops within the Pod's grace period");
+    assert.ok(performance.now() - startedAt < 20_000, "the upload stops within the Pod's grace period");
     proxy.rule = () => undefined;
-    assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
+    assert.deepEqual(await storedState(key), { whole: false, parts: 0 });
   });
 });
 
@@ -200,9 +210,9 @@ test('an upload removes the parts left by a killed upload of the same object, an
 test('an upload aborts an older running upload of the same object, and only the newer one is stored', async () => {
   const key = 'twice/one.db';
   const [first, second] = [open({ silenceMs: 30_000 }), open({ silenceMs: 30_000 })];
-  let goOn: () => void = () => undefined;
+  let resume: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
-    goOn = resolve;
+    resume = resolve;
   });
   async function* slow(): AsyncGenerator<Uint8Array> {
     yield* inChunks(large);
@@ -216,10 +226,10 @@ test('an upload aborts an older running upload of the same object, and only the 
     (error) => error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason),
   );
   await eventually('the first upload has started', async () => {
-    if ((await thereIs(key)).parts === 0) notYet('not yet');
+    if ((await storedState(key)).parts === 0) notYet('not yet');
   });
   await second.put(key, inChunks(large), { owner: 'a' });
-  goOn();
+  resume();
   await failed;
   assert.equal(digest(Buffer.concat(await Array.fromAsync(second.read(key)))), digest(large));
   first.close();
@@ -240,8 +250,12 @@ describe('a download with faults', () => {
     const store = open({ silenceMs: 10_000 });
     await store.put(key, inChunks(large), { owner: 'a' });
     store.close();
-    for (const fault of [{ cutAnswerAfter: 5 * MIB }, { stallAfter: 5 * MIB }, { answer: 503, code: 'SlowDown' }]) {
-      proxy.rule = atFirst('GetObject', 2, fault);
+    for (const fault of [
+      { cutResponseAfter: 5 * MIB },
+      { stallAfter: 5 * MIB },
+      { respondWith: 503, code: 'SlowDown' },
+    ]) {
+      proxy.rule = firstTimes('GetObject', 2, fault);
       assert.equal(digest(await readAll({ maxAttempts: 4 })), digest(large), JSON.stringify(fault));
     }
   });
@@ -249,7 +263,7 @@ describe('a download with faults', () => {
   test('fails with Unreachable if every new connection closes without progress', async () => {
     let sent = 0;
     proxy.rule = ({ operation }) =>
-      operation === 'GetObject' ? (sent++ === 0 ? { cutAnswerAfter: MIB } : { cutAnswerAfter: 0 }) : undefined;
+      operation === 'GetObject' ? (sent++ === 0 ? { cutResponseAfter: MIB } : { cutResponseAfter: 0 }) : undefined;
     await assert.rejects(
       readAll({ maxAttempts: 1 }),
       (error) => error instanceof StoreError && error.reason === 'Unreachable',
@@ -257,7 +271,7 @@ describe('a download with faults', () => {
   });
 
   test('fails instead of mixing two objects if the object is replaced mid-download', async () => {
-    proxy.rule = atFirst('GetObject', 1, { cutAnswerAfter: 5 * MIB });
+    proxy.rule = firstTimes('GetObject', 1, { cutResponseAfter: 5 * MIB });
     const [store, other] = [open({ silenceMs: 10_000 }), open({ silenceMs: 10_000 })];
     let received = 0;
     await assert.rejects(

@@ -14,7 +14,7 @@ async function* body(): AsyncGenerator<Uint8Array> {
   yield Buffer.from('x');
 }
 
-const said = async (wrong: Partial<S3Destination>, act: 'find' | 'put'): Promise<string> => {
+const errorMessage = async (wrong: Partial<S3Destination>, act: 'find' | 'put'): Promise<string> => {
   const to = { ...good, ...wrong };
   const store = createS3Store(to, { maxAttempts: 1, silenceMs: 2_000 });
   try {
@@ -46,15 +46,15 @@ describe('a misconfigured bucket', () => {
     ['a path in the bucket name', { bucket: 'etcd/backups' }, /^Refused: .*InvalidBucketName: /],
     ['a closed port', { endpoint: 'http://127.0.0.1:1' }, /^Unreachable: .*127\.0\.0\.1:1/],
   ];
-  for (const [what, wrong, words] of cases) {
+  for (const [what, wrong, expected] of cases) {
     test(`${what}: read and write errors name the cause`, async () => {
-      assert.match(await said(wrong, 'find'), words);
-      assert.match(await said(wrong, 'put'), words);
+      assert.match(await errorMessage(wrong, 'find'), expected);
+      assert.match(await errorMessage(wrong, 'put'), expected);
     });
   }
 
   test('a missing bucket or user: the write error names the cause', async () => {
-    assert.match(await said({ bucket: 'absent' }, 'put'), /^BucketMissing: .*NoSuchBucket/);
-    assert.match(await said(key({ accessKeyId: 'nobody' }), 'put'), /^AccessDenied: .*XAdminUserNotFound/);
+    assert.match(await errorMessage({ bucket: 'absent' }, 'put'), /^BucketMissing: .*NoSuchBucket/);
+    assert.match(await errorMessage(key({ accessKeyId: 'nobody' }), 'put'), /^AccessDenied: .*XAdminUserNotFound/);
   });
 });

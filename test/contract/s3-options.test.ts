@@ -11,16 +11,16 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
-import type { FetchOrder } from '../../runtime/agent/fetch-snapshot.ts';
-import { RESTORE_ORDER } from '../../runtime/core/restore/seeding.ts';
+import type { FetchRequest } from '../../runtime/agent/fetch-snapshot.ts';
+import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import { WITHOUT_NODE_IDENTITY } from '../../runtime/core/store/s3.ts';
 import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { bundle, programs } from '../../scripts/release/bundle.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 's3-options-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const directory = await mkdtemp(join(tmpdir(), 's3-options-'));
+after(() => rm(directory, { recursive: true, force: true }));
 
-type Seen = {
+type RecordedRequest = {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingMessage['headers'];
@@ -33,8 +33,8 @@ type Seen = {
  */
 const recorder = async (
   serve: (listener: RequestListener) => Server = createServer,
-): Promise<{ port: number; observed: Seen[] }> => {
-  const observed: Seen[] = [];
+): Promise<{ port: number; observed: RecordedRequest[] }> => {
+  const observed: RecordedRequest[] = [];
   const server = serve(async (request, response) => {
     const body = Buffer.concat(await Array.fromAsync(request as AsyncIterable<Buffer>)).toString();
     observed.push({ method: request.method ?? '', url: request.url ?? '', headers: request.headers, body });
@@ -59,7 +59,7 @@ const recorder = async (
 const credentials = { accessKeyId: 'KEY', secretAccessKey: 'secret' };
 
 /** Stores a two-byte object and returns the PUT request. */
-const storing = async (option: Partial<S3Destination>): Promise<Seen> => {
+const recordPut = async (option: Partial<S3Destination>): Promise<RecordedRequest> => {
   const { port, observed } = await recorder();
   const store = createS3Store({ endpoint: `http://127.0.0.1:${port}`, bucket: 'etcd', credentials, ...option });
   async function* body(): AsyncGenerator<Uint8Array> {
@@ -71,23 +71,23 @@ const storing = async (option: Partial<S3Destination>): Promise<Seen> => {
   assert.ok(put !== undefined);
   return put;
 };
-const checksums = ({ headers }: Seen): string[] =>
+const checksums = ({ headers }: RecordedRequest): string[] =>
   Object.keys(headers).filter((name) => /^x-amz-(checksum|sdk-checksum|trailer)/.test(name));
 
 describe('a bucket option', () => {
   test('checksums: by default requests have no checksum header, with WhenSupported they have one', async () => {
-    assert.deepEqual(checksums(await storing({})), []);
-    assert.deepEqual(checksums(await storing({ checksums: 'WhenRequired' })), []);
-    assert.ok(checksums(await storing({ checksums: 'WhenSupported' })).length > 0);
+    assert.deepEqual(checksums(await recordPut({})), []);
+    assert.deepEqual(checksums(await recordPut({ checksums: 'WhenRequired' })), []);
+    assert.ok(checksums(await recordPut({ checksums: 'WhenSupported' })).length > 0);
   });
 
   test('region: the client signs requests for this region', async () => {
-    assert.match((await storing({})).headers.authorization ?? '', /KEY\/\d+\/us-east-1\/s3/);
-    assert.match((await storing({ region: 'eu-central-1' })).headers.authorization ?? '', /\/eu-central-1\/s3/);
+    assert.match((await recordPut({})).headers.authorization ?? '', /KEY\/\d+\/us-east-1\/s3/);
+    assert.match((await recordPut({ region: 'eu-central-1' })).headers.authorization ?? '', /\/eu-central-1\/s3/);
   });
 
   test('forcePathStyle: by default the bucket is in the path, with false it is in the host name', async () => {
-    assert.match((await storing({})).url, /^\/etcd\/a\/b\.db/);
+    assert.match((await recordPut({})).url, /^\/etcd\/a\/b\.db/);
     const store = createS3Store(
       { endpoint: 'http://s3.invalid', bucket: 'etcd', credentials, forcePathStyle: false },
       { maxAttempts: 1 },
@@ -100,30 +100,30 @@ describe('a bucket option', () => {
   });
 
   test('encryption: the request specifies the server-side encryption', async () => {
-    const plain = await storing({});
+    const plain = await recordPut({});
     assert.equal(plain.headers['x-amz-server-side-encryption'], undefined);
-    const own = await storing({ encryption: { mode: 'AES256' } });
+    const own = await recordPut({ encryption: { mode: 'AES256' } });
     assert.equal(own.headers['x-amz-server-side-encryption'], 'AES256');
-    const kms = await storing({ encryption: { mode: 'aws:kms', kmsKeyID: 'alias/etcd' } });
+    const kms = await recordPut({ encryption: { mode: 'aws:kms', kmsKeyID: 'alias/etcd' } });
     assert.equal(kms.headers['x-amz-server-side-encryption'], 'aws:kms');
     assert.equal(kms.headers['x-amz-server-side-encryption-aws-kms-key-id'], 'alias/etcd');
   });
 });
 
 describe('the bundled agent', () => {
-  const agent = bundle(programs.runtime, folder).then((made) => join(made, 'lib/agent.mjs'));
+  const agent = bundle(programs.runtime, directory).then((built) => join(built, 'lib/agent.mjs'));
 
   /** Has the agent fetch a missing object, and returns its output. */
-  const fetching = async (endpoint: string, env: Readonly<Record<string, string>>): Promise<string> => {
-    const order: FetchOrder = { source: { kind: 's3', endpoint, bucket: 'etcd', key: 'a.db' }, version: '3.6.16' };
+  const runFetch = async (endpoint: string, env: Readonly<Record<string, string>>): Promise<string> => {
+    const order: FetchRequest = { source: { kind: 's3', endpoint, bucket: 'etcd', key: 'a.db' }, version: '3.6.16' };
     const { promise, resolve } = Promise.withResolvers<string>();
     execFile(
       process.execPath,
-      [await agent, 'fetch', '--work', join(folder, 'work')],
+      [await agent, 'fetch', '--work', join(directory, 'work')],
       {
         env: {
           ...env,
-          [RESTORE_ORDER]: JSON.stringify(order),
+          [RESTORE_REQUEST_ENV]: JSON.stringify(order),
           ...Object.fromEntries(WITHOUT_NODE_IDENTITY.map(({ name, value }) => [name, value])),
           AWS_MAX_ATTEMPTS: '1',
         },
@@ -137,56 +137,59 @@ describe('the bundled agent', () => {
   test('signs with the key from its environment, and sends the session token of a temporary key', async () => {
     const { port, observed } = await recorder();
     const keys = { AWS_ACCESS_KEY_ID: 'TEMPORARY', AWS_SECRET_ACCESS_KEY: 's', AWS_SESSION_TOKEN: 'the-session' };
-    assert.match(await fetching(`http://127.0.0.1:${port}`, keys), /NotFound/);
+    assert.match(await runFetch(`http://127.0.0.1:${port}`, keys), /NotFound/);
     assert.match(observed[0]?.headers.authorization ?? '', /Credential=TEMPORARY/);
     assert.equal(observed[0]?.headers['x-amz-security-token'], 'the-session');
   });
 
   test('exchanges a ServiceAccount token for credentials if the platform provides one', async () => {
     const { port, observed } = await recorder();
-    const token = join(folder, 'token');
+    const token = join(directory, 'token');
     await writeFile(token, 'token-of-the-pod');
-    const said = await fetching(`http://127.0.0.1:${port}`, {
+    const output = await runFetch(`http://127.0.0.1:${port}`, {
       AWS_ROLE_ARN: 'arn:aws:iam::1:role/etcd',
       AWS_WEB_IDENTITY_TOKEN_FILE: token,
       AWS_ENDPOINT_URL_STS: `http://127.0.0.1:${port}`,
       AWS_REGION: 'us-east-1',
     });
-    assert.match(said, /NotFound/);
-    const asked = observed.filter(({ method }) => method !== 'POST');
-    assert.match(asked[0]?.headers.authorization ?? said, /Credential=ASSUMED/);
-    assert.equal(asked[0]?.headers['x-amz-security-token'], 'session-of-the-role');
+    assert.match(output, /NotFound/);
+    const storeRequests = observed.filter(({ method }) => method !== 'POST');
+    assert.match(storeRequests[0]?.headers.authorization ?? output, /Credential=ASSUMED/);
+    assert.equal(storeRequests[0]?.headers['x-amz-security-token'], 'session-of-the-role');
   });
 
   test('without credentials, suggests a fix and contacts neither the store nor the metadata service', async () => {
     const { port, observed } = await recorder();
     const server = `http://127.0.0.1:${port}`;
-    const said = await fetching(server, { AWS_EC2_METADATA_SERVICE_ENDPOINT: server });
-    assert.match(said, /AccessDenied: .*no credentials for the store.*credentialsSecretRef.*serviceAccountName/);
+    const output = await runFetch(server, { AWS_EC2_METADATA_SERVICE_ENDPOINT: server });
+    assert.match(output, /AccessDenied: .*no credentials for the store.*credentialsSecretRef.*serviceAccountName/);
     assert.deepEqual(observed, []);
   });
 
   test('ignores credentials in a configuration file', async () => {
     const { port, observed } = await recorder();
-    await mkdir(join(folder, '.aws'));
-    await writeFile(join(folder, '.aws/credentials'), '[default]\naws_access_key_id=NODE\naws_secret_access_key=s\n');
-    assert.match(await fetching(`http://127.0.0.1:${port}`, { HOME: folder }), /no credentials for the store/);
+    await mkdir(join(directory, '.aws'));
+    await writeFile(
+      join(directory, '.aws/credentials'),
+      '[default]\naws_access_key_id=NODE\naws_secret_access_key=s\n',
+    );
+    assert.match(await runFetch(`http://127.0.0.1:${port}`, { HOME: directory }), /no credentials for the store/);
     assert.deepEqual(observed, []);
   });
 
   test('trusts the server only when given its CA, which may be an intermediate CA', async () => {
-    const root = issue({ subject: 'company', authority: true });
-    const issuer = issue({ subject: 'store authority', issuer: root, authority: true });
+    const root = issue({ subject: 'company', isCA: true });
+    const issuer = issue({ subject: 'store authority', issuer: root, isCA: true });
     const server = issue({ subject: 'store', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'] });
     const { port, observed } = await recorder((listener) =>
       createTlsServer({ cert: server.certificate, key: server.key }, listener),
     );
     const keys = { AWS_ACCESS_KEY_ID: 'KEY', AWS_SECRET_ACCESS_KEY: 's' };
     const endpoint = `https://localhost:${port}`;
-    assert.match(await fetching(endpoint, keys), /Unreachable/);
+    assert.match(await runFetch(endpoint, keys), /Unreachable/);
     assert.deepEqual(observed, []);
-    const ca = join(folder, 'ca.crt');
+    const ca = join(directory, 'ca.crt');
     await writeFile(ca, issuer.certificate);
-    assert.match(await fetching(endpoint, { ...keys, NODE_EXTRA_CA_CERTS: ca }), /NotFound/);
+    assert.match(await runFetch(endpoint, { ...keys, NODE_EXTRA_CA_CERTS: ca }), /NotFound/);
   });
 });

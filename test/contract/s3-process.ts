@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CreateBucketCommand, ListMultipartUploadsCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import type { S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { freePorts } from '../free-ports.ts';
 
 export type S3Server = AsyncDisposable & {
@@ -49,7 +49,7 @@ export const s3Server = async (in_: { readonly directory?: string } = {}): Promi
   const start = async (): Promise<void> => {
     const { accessKeyId, secretAccessKey } = credentials;
     child = spawn(
-      programPath(builds.versitygw, 'versitygw'),
+      binaryPath(builds.versitygw, 'versitygw'),
       ['--port', `127.0.0.1:${port}`, '--region', 'us-east-1', '--quiet', 'posix', directory],
       {
         env: { ROOT_ACCESS_KEY: accessKeyId, ROOT_SECRET_KEY: secretAccessKey },

@@ -14,19 +14,19 @@ import type { Container } from 'kubernetes-types/core/v1.js';
 import { CONTAINER, DATA_MOUNT, incarnationName } from '../../api/names.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { AGENT, REVISION_BUMP, seedPod, seedReport } from '../../runtime/core/restore/seeding.ts';
+import { AGENT_COMMAND, parseSeedReport, REVISION_BUMP, seedPod } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench, etcdBinary } from './etcd-process.ts';
-import { configOf } from './etcd-real.ts';
+import { buildConfig } from './etcd-real.ts';
 
 const root = join(import.meta.dirname, '../..');
 
 /** The path, modification time and SHA-256 of each file under a directory. */
-const inventory = async (folder: string): Promise<string[]> => {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+const inventory = async (directory: string): Promise<string[]> => {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   return Promise.all(
     files.sort().map(async (file) => {
@@ -58,13 +58,13 @@ for (const version of memberEtcdVersions) {
           version,
           one.name,
           etcdConfigFile(
-            configOf(version, one, bench.path('old', one.name), { initialCluster, state: 'new', token: 'lost' }),
+            buildConfig(version, one, bench.path('old', one.name), { initialCluster, state: 'new', token: 'lost' }),
           ),
         ),
       ),
     );
     const of = (at: number) => clients.at({ url: old[at]?.clientURL ?? '' });
-    await running[2]?.saw(/ready to serve client requests|serving client traffic/);
+    await running[2]?.waitForLine(/ready to serve client requests|serving client traffic/);
     let last = 0n;
     for (let i = 0; i < 50; i += 1) last = await of(i % 3).put(`key-${i}`, `value-${i}`);
     const before = await of(2).status();
@@ -96,31 +96,31 @@ for (const version of memberEtcdVersions) {
         template: { metadata: {}, spec: { containers: [{ name: CONTAINER, image: 'etcd' }] } },
       },
     });
-    const programs = dirname(await etcdBinary(version));
-    const here = (text: string): string =>
+    const binaryDirectory = dirname(await etcdBinary(version));
+    const localize = (text: string): string =>
       text
         .replace(`${DATA_MOUNT}/`, `${mount}/`)
         .replace('/source/', `${bench.path('old')}/`)
         .replace('127.0.0.1:2379', `127.0.0.1:${ports[9]}`)
         .replaceAll('127.0.0.1:2380', `127.0.0.1:${ports[10]}`);
-    const command = ({ command: words = [] }: Container): [string, string[]] => {
-      const [program = '', ...rest] = words.map(here);
-      return program === AGENT[0]
-        ? [process.execPath, [join(root, 'runtime/agent/main.ts'), ...rest.slice(AGENT.length - 1)]]
-        : [join(programs, program.replace('/usr/local/bin/', '')), rest];
+    const command = ({ command: args = [] }: Container): [string, string[]] => {
+      const [binary = '', ...rest] = args.map(localize);
+      return binary === AGENT_COMMAND[0]
+        ? [process.execPath, [join(root, 'runtime/agent/main.ts'), ...rest.slice(AGENT_COMMAND.length - 1)]]
+        : [join(binaryDirectory, binary.replace('/usr/local/bin/', '')), rest];
     };
     const message = bench.path('termination-log');
     const sidecars: ChildProcess[] = [];
     try {
       for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
-        const [program, words] = command(container);
+        const [binary, args] = command(container);
         if (container.restartPolicy === 'Always') {
-          const child = spawn(program, words, { stdio: 'ignore', env: {} });
+          const child = spawn(binary, args, { stdio: 'ignore', env: {} });
           await once(child, 'spawn');
           sidecars.push(child);
         } else {
-          const told = container.name === 'report' ? ['--message', message] : [];
-          await promisify(execFile)(program, [...words, ...told], { env: { PATH: process.env.PATH } });
+          const extraArgs = container.name === 'report' ? ['--message', message] : [];
+          await promisify(execFile)(binary, [...args, ...extraArgs], { env: { PATH: process.env.PATH } });
         }
       }
     } finally {
@@ -129,7 +129,7 @@ for (const version of memberEtcdVersions) {
     }
 
     assert.deepEqual(await inventory(bench.path('old', survivor)), untouched, "the survivor's volume is unchanged");
-    const report = seedReport(await readFile(message, 'utf8'));
+    const report = parseSeedReport(await readFile(message, 'utf8'));
     assert.ok(report, 'the agent writes a report');
     assert.equal(report.revision, last);
     const snapshot = await readFile(join(mount, 'recovery/snapshot.db'));
@@ -145,9 +145,9 @@ for (const version of memberEtcdVersions) {
     const started = await bench.start(
       version,
       member,
-      etcdConfigFile(configOf(version, fresh, join(mount, member), locked)),
+      etcdConfigFile(buildConfig(version, fresh, join(mount, member), locked)),
     );
-    await started.saw(/ready to serve client requests|serving client traffic/);
+    await started.waitForLine(/ready to serve client requests|serving client traffic/);
     const client = clients.at({ url: fresh.clientURL });
     const after = await client.status();
     assert.notEqual(after.clusterId, before.clusterId, 'the ID is new, so no member of the lost cluster can join');

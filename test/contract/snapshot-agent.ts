@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import { parseReport } from '../../runtime/controllers/snapshots/snapshots.ts';
-import { ORDER_VARIABLE, type SnapshotAgentOrder } from '../../runtime/core/snapshots/snapshot-job.ts';
+import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../../runtime/core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../../runtime/core/snapshots/snapshot-plan.ts';
 
 const main = join(import.meta.dirname, '../../runtime/agent/main.ts');
 
-export type AgentEnd = {
+export type AgentExit = {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   /** The report as the controller reads it from the Pod, or undefined if the agent wrote none. */
@@ -20,7 +20,7 @@ export type AgentEnd = {
 };
 
 export type RunningAgent = {
-  readonly ended: Promise<AgentEnd>;
+  readonly ended: Promise<AgentExit>;
   kill(signal: NodeJS.Signals): void;
 };
 
@@ -29,18 +29,18 @@ export type RunningAgent = {
  * one.
  */
 export const snapshotAgent = async (
-  order: Omit<SnapshotAgentOrder, 'destination'>,
+  order: Omit<SnapshotRequest, 'destination'>,
   store: S3Destination,
   port = 0,
 ): Promise<RunningAgent> => {
-  const folder = await mkdtemp(join(tmpdir(), 'snapshot-agent-'));
-  const message = join(folder, 'termination-log');
+  const directory = await mkdtemp(join(tmpdir(), 'snapshot-agent-'));
+  const message = join(directory, 'termination-log');
   const { endpoint, bucket, region = 'us-east-1', credentials } = store;
-  const whole: SnapshotAgentOrder = { ...order, destination: { kind: 's3', endpoint, bucket, region } };
+  const fullOrder: SnapshotRequest = { ...order, destination: { kind: 's3', endpoint, bucket, region } };
   const child = spawn(process.execPath, [main, 'snapshot', '--port', String(port)], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: {
-      [ORDER_VARIABLE]: JSON.stringify(whole),
+      [SNAPSHOT_REQUEST_ENV]: JSON.stringify(fullOrder),
       ETCD_OPERATOR_TERMINATION_LOG: message,
       AWS_ACCESS_KEY_ID: credentials?.accessKeyId ?? '',
       AWS_SECRET_ACCESS_KEY: credentials?.secretAccessKey ?? '',
@@ -48,13 +48,13 @@ export const snapshotAgent = async (
   });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (piece: Buffer) => (output += piece.toString()));
-  const ended = once(child, 'close').then(async ([code, signal]): Promise<AgentEnd> => {
-    const words = await readFile(message, 'utf8').catch(() => undefined);
-    await rm(folder, { recursive: true, force: true });
+  const ended = once(child, 'close').then(async ([code, signal]): Promise<AgentExit> => {
+    const text = await readFile(message, 'utf8').catch(() => undefined);
+    await rm(directory, { recursive: true, force: true });
     return {
       code: code as number | null,
       signal: signal as NodeJS.Signals | null,
-      report: words === undefined ? undefined : parseReport(words),
+      report: text === undefined ? undefined : parseReport(text),
       output,
     };
   });

@@ -10,20 +10,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { askProgress } from '../../runtime/adapters/agent-progress.ts';
+import { fetchProgress } from '../../runtime/adapters/agent-progress.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { applyRetention } from '../../runtime/agent/apply-retention.ts';
 import { fetchSnapshot } from '../../runtime/agent/fetch-snapshot.ts';
 import { readManifest } from '../../runtime/agent/take-snapshot.ts';
-import { HOPELESS } from '../../runtime/core/snapshots/agent-job.ts';
-import type { SnapshotAgentOrder } from '../../runtime/core/snapshots/snapshot-job.ts';
+import { PERMANENT_FAILURE_EXIT_CODE } from '../../runtime/core/snapshots/agent-job.ts';
+import type { SnapshotRequest } from '../../runtime/core/snapshots/snapshot-job.ts';
 import { artifactKey, keyOfManifest, manifestKey } from '../../runtime/core/store/manifest.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { freePorts } from '../free-ports.ts';
 import { realEtcd } from './etcd-real.ts';
 import { type FaultProxy, faultProxy } from './s3-fault-proxy.ts';
 import { s3Server } from './s3-process.ts';
-import { type AgentEnd, snapshotAgent } from './snapshot-agent.ts';
+import { type AgentExit, snapshotAgent } from './snapshot-agent.ts';
 
 const MIB = 1024 * 1024;
 const VERSION = '3.6.16';
@@ -41,7 +41,7 @@ after(async () => {
   await rm(work, { recursive: true, force: true });
 });
 
-const place = await lab.place('m0');
+const place = await lab.allocateAddress('m0');
 await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
 const client = lab.clients.at({ url: place.clientURL });
 const status = await (async () => {
@@ -55,7 +55,7 @@ const status = await (async () => {
 for (let key = 0; key < 9; key += 1) await client.put(`key-${key}`, randomBytes(MIB).toString('base64'));
 
 const cluster = { namespace: 'shop', name: 'orders', uid: 'c1', clusterID: status.clusterId };
-type Order = Omit<SnapshotAgentOrder, 'destination'>;
+type Order = Omit<SnapshotRequest, 'destination'>;
 const orderOf = (name: string): Order => ({
   snapshot: { name, uid: `${name}-0000-uid` },
   cluster,
@@ -67,7 +67,7 @@ const keyFor = (name: string): string =>
 const sourceOf = (key: string) => ({ kind: 's3', endpoint: s3.url, bucket, key }) as const;
 
 /** Fetches every snapshot that has a manifest, checks its data, and returns the keys. */
-const everythingThatCounts = async (): Promise<string[]> => {
+const verifiedSnapshotKeys = async (): Promise<string[]> => {
   const store = createS3Store({ ...destination, endpoint: s3.url });
   try {
     const counting: string[] = [];
@@ -88,16 +88,16 @@ const everythingThatCounts = async (): Promise<string[]> => {
 const partsOf = async (key: string): Promise<number> =>
   (await s3.contents(bucket)).uploads.filter((one) => one === key).length;
 /** Takes a snapshot without any fault. */
-const undisturbed = async (name: string, change: Partial<Order> = {}): Promise<AgentEnd> => {
+const snapshotWithoutFaults = async (name: string, change: Partial<Order> = {}): Promise<AgentExit> => {
   proxy.rule = () => undefined;
   await proxy.up().catch(() => undefined);
   return (await snapshotAgent({ ...orderOf(name), ...change }, destination)).ended;
 };
-const whole = (end: AgentEnd): void => assert.ok(end.report?.done === true && end.code === 0, end.output);
+const assertSucceeded = (end: AgentExit): void => assert.ok(end.report?.done === true && end.code === 0, end.output);
 /**
  * Resolves when a request for this operation arrives, and throttles it so that the test can kill the agent meanwhile.
  */
-const whenAsked = (wanted: Parameters<FaultProxy['rule']>[0]['operation']): Promise<void> =>
+const waitForRequest = (wanted: Parameters<FaultProxy['rule']>[0]['operation']): Promise<void> =>
   new Promise((resolve) => {
     proxy.rule = ({ operation }) => {
       if (operation === wanted) resolve();
@@ -109,27 +109,27 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
   for (const moment of ['CreateUpload', 'UploadPart', 'CompleteUpload', 'PutObject'] as const) {
     test(`by SIGKILL during ${moment}: the next attempt stores the snapshot and leaves no parts`, async () => {
       const name = `killed-at-${moment.toLowerCase()}`;
-      const met = whenAsked(moment);
+      const reached = waitForRequest(moment);
       const agent = await snapshotAgent(orderOf(name), destination);
-      await met;
+      await reached;
       agent.kill('SIGKILL');
       const { report, signal } = await agent.ended;
       assert.deepEqual([report, signal], [undefined, 'SIGKILL']);
       // If the server has received the whole PutObject request, it may still store the manifest, which completes the
       // snapshot.
-      const before = await everythingThatCounts();
+      const before = await verifiedSnapshotKeys();
       assert.ok(
         moment === 'PutObject' || !before.includes(keyFor(name)),
         'an incomplete upload does not count as a snapshot',
       );
-      whole(await undisturbed(name));
-      assert.ok((await everythingThatCounts()).includes(keyFor(name)));
+      assertSucceeded(await snapshotWithoutFaults(name));
+      assert.ok((await verifiedSnapshotKeys()).includes(keyFor(name)));
       assert.equal(await partsOf(keyFor(name)), 0);
     });
   }
 
   test('by SIGKILL at random times: the next attempt stores the snapshot, and other snapshots are unchanged', async (t) => {
-    whole(await undisturbed('other'));
+    assertSucceeded(await snapshotWithoutFaults('other'));
     const store = createS3Store({ ...destination, endpoint: s3.url });
     const untouched = await store.find(keyFor('other'));
     proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { bytesPerSecond: 8 * MIB } : undefined);
@@ -139,10 +139,10 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
       await Promise.race([pause(after), agent.ended]);
       agent.kill('SIGKILL');
       await agent.ended;
-      t.diagnostic(`killed after ${Math.round(after)} ms, leaving ${(await everythingThatCounts()).length} snapshots`);
+      t.diagnostic(`killed after ${Math.round(after)} ms, leaving ${(await verifiedSnapshotKeys()).length} snapshots`);
     }
-    whole(await undisturbed('often'));
-    assert.ok((await everythingThatCounts()).includes(keyFor('often')));
+    assertSucceeded(await snapshotWithoutFaults('often'));
+    assert.ok((await verifiedSnapshotKeys()).includes(keyFor('often')));
     assert.equal(await partsOf(keyFor('often')), 0);
     assert.deepEqual(await store.find(keyFor('other')), untouched);
     store.close();
@@ -150,7 +150,7 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
 
   test("by SIGTERM: it reports the termination within its Pod's grace period and leaves no parts", async () => {
     proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { stallAfter: 0 } : undefined);
-    const asked = new Promise<void>((resolve) => {
+    const requested = new Promise<void>((resolve) => {
       const stalling = proxy.rule;
       proxy.rule = (what) => {
         if (what.operation === 'UploadPart') resolve();
@@ -158,35 +158,35 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
       };
     });
     const agent = await snapshotAgent(orderOf('asked'), destination);
-    await asked;
+    await requested;
     agent.kill('SIGTERM');
-    const began = performance.now();
+    const startedAt = performance.now();
     const { code, report, output } = await agent.ended;
-    assert.ok(performance.now() - began < 25_000, "the agent exits within the Pod's 30 s grace period");
+    assert.ok(performance.now() - startedAt < 25_000, "the agent exits within the Pod's 30 s grace period");
     assert.ok(report?.done === false && /its Pod was terminated/.test(report.message), output);
     assert.equal(code, 1, 'the failure is retryable');
     proxy.rule = () => undefined;
     assert.equal(await partsOf(keyFor('asked')), 0);
-    assert.ok(!(await everythingThatCounts()).includes(keyFor('asked')));
+    assert.ok(!(await verifiedSnapshotKeys()).includes(keyFor('asked')));
   });
 });
 
 test('retention does not count an incomplete snapshot, so it keeps the last complete one', async () => {
   const schedule = { name: 'nightly', retention: { keepLast: 1 } };
-  whole(await undisturbed('night-1', { schedule }));
-  const met = whenAsked('CompleteUpload');
+  assertSucceeded(await snapshotWithoutFaults('night-1', { schedule }));
+  const reached = waitForRequest('CompleteUpload');
   const agent = await snapshotAgent({ ...orderOf('night-2'), schedule }, destination);
-  await met;
+  await reached;
   agent.kill('SIGKILL');
   await agent.ended;
   const store = createS3Store({ ...destination, endpoint: s3.url });
   const order = { schedule: 'nightly', clusterUID: 'c1', namespace: 'shop', cluster: 'orders', prefix: undefined };
   const between = await applyRetention({ ...order, rules: { keepLast: 1 } }, store, Date.now());
   assert.deepEqual([between.removed, between.count], [[], 1]);
-  const { report } = await undisturbed('night-3', { schedule });
+  const { report } = await snapshotWithoutFaults('night-3', { schedule });
   assert.ok(report?.done === true);
   assert.deepEqual(report.retention?.removed, ['night-1']);
-  const counting = await everythingThatCounts();
+  const counting = await verifiedSnapshotKeys();
   assert.deepEqual(
     ['night-1', 'night-2', 'night-3'].map((name) => counting.includes(keyFor(name))),
     [false, false, true],
@@ -198,21 +198,21 @@ test('a running snapshot reports its progress and its speed', async () => {
   const [port = 0] = await freePorts(1);
   proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { bytesPerSecond: 2 * MIB } : undefined);
   const agent = await snapshotAgent(orderOf('slow'), destination, port);
-  const told = await eventually('the agent reports progress', async () => {
-    const progress = await askProgress(`http://127.0.0.1:${port}/progress`, AbortSignal.timeout(5_000));
+  const reported = await eventually('the agent reports progress', async () => {
+    const progress = await fetchProgress(`http://127.0.0.1:${port}/progress`, AbortSignal.timeout(5_000));
     return progress !== undefined && progress.bytes > 0n ? progress : notYet('no bytes yet');
   });
-  assert.ok(told.expected > 8n * BigInt(MIB), `${told.expected}`);
-  assert.ok((told.bytesPerSecond ?? 0n) > 0n, `${told.bytesPerSecond}`);
+  assert.ok(reported.expected > 8n * BigInt(MIB), `${reported.expected}`);
+  assert.ok((reported.bytesPerSecond ?? 0n) > 0n, `${reported.bytesPerSecond}`);
   proxy.rule = () => undefined;
-  whole(await agent.ended);
+  assertSucceeded(await agent.ended);
 });
 
 describe('an S3 server with faults', () => {
   test('restarts during a snapshot: this attempt or the next one stores the snapshot', async () => {
-    const met = whenAsked('UploadPart');
+    const reached = waitForRequest('UploadPart');
     const agent = await snapshotAgent(orderOf('restarted'), destination);
-    await met;
+    await reached;
     await s3.kill();
     proxy.rule = () => undefined;
     await s3.start();
@@ -222,16 +222,17 @@ describe('an S3 server with faults', () => {
         first.report !== undefined && ['Unreachable', 'Unavailable'].includes(first.report.reason),
         first.output,
       );
-      whole(await undisturbed('restarted'));
+      assertSucceeded(await snapshotWithoutFaults('restarted'));
     }
-    assert.ok((await everythingThatCounts()).includes(keyFor('restarted')));
+    assert.ok((await verifiedSnapshotKeys()).includes(keyFor('restarted')));
     assert.equal(await partsOf(keyFor('restarted')), 0);
   });
 
   test('denies access: the agent exits with the code that stops the Job from retrying', async () => {
-    proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { answer: 403, code: 'AccessDenied' } : undefined);
+    proxy.rule = ({ operation }) =>
+      operation === 'UploadPart' ? { respondWith: 403, code: 'AccessDenied' } : undefined;
     const { code, report } = await (await snapshotAgent(orderOf('denied'), destination)).ended;
-    assert.equal(code, HOPELESS);
+    assert.equal(code, PERMANENT_FAILURE_EXIT_CODE);
     assert.ok(report?.done === false && report.reason === 'AccessDenied', JSON.stringify(report));
     proxy.rule = () => undefined;
     assert.equal(await partsOf(keyFor('denied')), 0);
@@ -241,9 +242,9 @@ describe('an S3 server with faults', () => {
 describe('a stored snapshot', () => {
   const stored = createS3Store({ ...destination, endpoint: s3.url });
   after(() => stored.close());
-  const refused = async (name: string, words: RegExp): Promise<void> => {
+  const assertRejected = async (name: string, expected: RegExp): Promise<void> => {
     const order = { source: sourceOf(keyFor(name)), version: VERSION };
-    await assert.rejects(fetchSnapshot(order, stored, join(work, 'refused')), words);
+    await assert.rejects(fetchSnapshot(order, stored, join(work, 'refused')), expected);
   };
   async function* one(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
     yield bytes;
@@ -252,7 +253,8 @@ describe('a stored snapshot', () => {
 
   test('is rejected if its database or manifest was modified, and a retry of the snapshot repairs its manifest', async () => {
     const owner = (name: string) => ({ owner: `${name}-0000-uid` });
-    for (const name of ['altered', 'cut', 'lied', 'garbled', 'good']) whole(await undisturbed(name));
+    for (const name of ['altered', 'cut', 'lied', 'garbled', 'good'])
+      assertSucceeded(await snapshotWithoutFaults(name));
     const altered = await bytesOf(keyFor('altered'));
     altered[5_000_000] = (altered[5_000_000] ?? 0) ^ 1;
     await stored.put(keyFor('altered'), one(altered), owner('altered'));
@@ -262,13 +264,13 @@ describe('a stored snapshot', () => {
     await stored.put(manifestKey(keyFor('lied')), one(Buffer.from(lie)), owner('lied'));
     await stored.put(manifestKey(keyFor('garbled')), one(Buffer.from('{"format": 1, ')), owner('garbled'));
 
-    await refused('altered', /it is corrupt/);
-    await refused('cut', /modified or truncated/);
-    await refused('lied', /was modified; use another snapshot/);
-    await refused('garbled', /the manifest is not JSON/);
+    await assertRejected('altered', /it is corrupt/);
+    await assertRejected('cut', /modified or truncated/);
+    await assertRejected('lied', /was modified; use another snapshot/);
+    await assertRejected('garbled', /the manifest is not JSON/);
 
-    const again = await undisturbed('garbled');
-    whole(again);
+    const again = await snapshotWithoutFaults('garbled');
+    assertSucceeded(again);
     assert.equal(
       (await readManifest(stored, keyFor('garbled'))).snapshot,
       'garbled',

@@ -16,13 +16,13 @@ const digest = async (bytes: AsyncIterable<Uint8Array>): Promise<string> => {
   return hash.digest('hex');
 };
 
-const fails = (work: Promise<unknown>, reason: StoreErrorReason): Promise<void> =>
+const assertFailsWith = (work: Promise<unknown>, reason: StoreErrorReason): Promise<void> =>
   assert.rejects(work, (error) => error instanceof StoreError && error.reason === reason);
 
 export const storeContract = (name: string, open: () => Promise<SnapshotStore>): void => {
   describe(`snapshot store: ${name}`, () => {
-    const folder = `contract-${randomBytes(4).toString('hex')}/`;
-    const key = (name_: string): string => `${folder}${name_}`;
+    const basePrefix = `contract-${randomBytes(4).toString('hex')}/`;
+    const key = (name_: string): string => `${basePrefix}${name_}`;
 
     test('an object is read back unchanged, even if it was stored in several parts', async () => {
       const store = await open();
@@ -73,7 +73,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       const store = await open();
       await store.put(key('owned'), inChunks(Buffer.from('one')), { owner: 'a' });
       await store.put(key('owned'), inChunks(Buffer.from('two')), { owner: 'a' });
-      await fails(store.put(key('owned'), inChunks(Buffer.from('three')), { owner: 'b' }), 'TakenByOther');
+      await assertFailsWith(store.put(key('owned'), inChunks(Buffer.from('three')), { owner: 'b' }), 'TakenByOther');
       assert.equal(Buffer.concat(await Array.fromAsync(store.read(key('owned')))).toString(), 'two');
       store.close();
     });
@@ -81,7 +81,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
     test('a missing object is not an error for find, list and remove, but is NotFound for read', async () => {
       const store = await open();
       assert.equal(await store.find(key('absent')), undefined);
-      await fails(digest(store.read(key('absent'))), 'NotFound');
+      await assertFailsWith(digest(store.read(key('absent'))), 'NotFound');
       await store.remove(key('absent'));
       assert.deepEqual(await Array.fromAsync(store.list(key('absent/'))), []);
       store.close();
@@ -93,7 +93,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
         await store.put(key(one), inChunks(Buffer.from(one)), { owner: 'a' });
       }
       const listed = async (prefix: string): Promise<string[]> =>
-        (await Array.fromAsync(store.list(key(prefix)))).map((object) => object.key.slice(folder.length)).sort();
+        (await Array.fromAsync(store.list(key(prefix)))).map((object) => object.key.slice(basePrefix.length)).sort();
       assert.deepEqual(await listed('list/a/'), ['list/a/1.db', 'list/a/2.db']);
       await store.remove(key('list/a/1.db'));
       assert.deepEqual(await listed('list/a/'), ['list/a/2.db']);

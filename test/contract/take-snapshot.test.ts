@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
-import { snapshotKey } from '../../runtime/agent/snapshot-keys.ts';
+import { parseSnapshotKey } from '../../runtime/agent/snapshot-keys.ts';
 import { readManifest, takeSnapshot } from '../../runtime/agent/take-snapshot.ts';
 import { manifestKey } from '../../runtime/core/store/manifest.ts';
 import { StoreError } from '../../runtime/ports/snapshot-store.ts';
@@ -17,21 +17,21 @@ import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { realEtcd } from './etcd-real.ts';
 
 const run = promisify(execFile);
-const folder = await mkdtemp(join(tmpdir(), 'take-snapshot-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const directory = await mkdtemp(join(tmpdir(), 'take-snapshot-'));
+after(() => rm(directory, { recursive: true, force: true }));
 
 for (const version of memberEtcdVersions) {
   describe(`a snapshot of etcd ${version}`, () => {
     test('contains every key, records the key count in its manifest, and can be restored with etcdutl', async () => {
       await using lab = await realEtcd(version).open();
       {
-        const place = await lab.place('m0');
+        const place = await lab.allocateAddress('m0');
         await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
         const client = lab.clients.at({ url: place.clientURL });
         while ((await client.status().catch(() => undefined))?.leaderId === undefined);
         for (let key = 0; key < 50; key += 1) await client.put(`key-${key}`, 'x'.repeat(2_000));
         const status = await client.status();
-        const root = join(folder, version);
+        const root = join(directory, version);
         await run('mkdir', ['-p', root]);
         const store = createFileStore({ root, name: 'backups' });
         const order = {
@@ -49,8 +49,8 @@ for (const version of memberEtcdVersions) {
 
         const etcdutl = join(dirname(await ensureEtcd(version, () => undefined)), 'etcdutl');
         const { stdout } = await run(etcdutl, ['snapshot', 'status', join(root, key), '-w', 'json']);
-        const told = JSON.parse(stdout) as { revision: number; totalKey: number };
-        assert.ok(told.revision >= Number(status.revision), stdout);
+        const reported = JSON.parse(stdout) as { revision: number; totalKey: number };
+        assert.ok(reported.revision >= Number(status.revision), stdout);
         await run(etcdutl, ['snapshot', 'restore', join(root, key), '--data-dir', join(root, 'restored')]);
 
         const [before, again] = [await readFile(join(root, key)), await takeSnapshot(order, tools)];
@@ -77,15 +77,15 @@ for (const version of memberEtcdVersions) {
         await writeFile(join(keys, 'key'), text);
         const secret = await takeSnapshot(
           { ...order, snapshot: { name: 'secret', uid: '2222' } },
-          { ...tools, key: snapshotKey('key', text) },
+          { ...tools, key: parseSnapshotKey('key', text) },
         );
-        const lying = await readFile(join(root, secret.key));
+        const stored = await readFile(join(root, secret.key));
         assert.deepEqual(
-          [String(lying.length), createHash('sha256').update(lying).digest('hex'), lying.indexOf('key-1')],
+          [String(stored.length), createHash('sha256').update(stored).digest('hex'), stored.indexOf('key-1')],
           [secret.manifest.sizeBytes, secret.manifest.sha256, -1],
         );
         assert.ok(before.indexOf('key-1') > 0);
-        assert.equal(secret.manifest.encryption?.keyID, snapshotKey('key', text).id);
+        assert.equal(secret.manifest.encryption?.keyID, parseSnapshotKey('key', text).id);
         const plain = join(root, 'plain.db');
         const agent = join(import.meta.dirname, '../../runtime/agent/main.ts');
         await run(process.execPath, [

@@ -10,20 +10,20 @@ import { promisify } from 'node:util';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { fetchSnapshot, Unrestorable } from '../../runtime/agent/fetch-snapshot.ts';
-import { StoreError, type StoreErrorReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
+import { STORE_ERROR_ADVICE, StoreError, type StoreErrorReason } from '../../runtime/ports/snapshot-store.ts';
 import { s3Server } from './s3-process.ts';
 
 const run = promisify(execFile);
 const MIB = 1024 * 1024;
-const folder = await mkdtemp(join(tmpdir(), 'volume-faults-'));
+const dir = await mkdtemp(join(tmpdir(), 'volume-faults-'));
 const mounted: string[] = [];
 after(async () => {
   for (const path of mounted.toReversed()) await run('umount', [path]);
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 const fileSystem = async (name: string, mib: number): Promise<string> => {
-  const path = join(folder, name);
+  const path = join(dir, name);
   await mkdir(path, { mode: 0o777 });
   await run('mount', ['-t', 'tmpfs', '-o', `size=${mib}m,mode=0777`, 'tmpfs', path]);
   mounted.push(path);
@@ -36,10 +36,10 @@ const database = (bytes: number): Buffer => {
 async function* inChunks(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += MIB) yield bytes.subarray(at, at + MIB);
 }
-const because = (reason: StoreErrorReason) => (error: unknown) => {
+const failsWith = (reason: StoreErrorReason) => (error: unknown) => {
   assert.ok(error instanceof StoreError, String(error));
   assert.equal(error.reason, reason, error.message);
-  assert.ok(error.message.endsWith(storeFaults[reason]), error.message);
+  assert.ok(error.message.endsWith(STORE_ERROR_ADVICE[reason]), error.message);
   return true;
 };
 
@@ -49,7 +49,7 @@ describe('a volume', () => {
     const store = createFileStore({ root, name: 'backups' });
     await store.put('n/c/first.db', inChunks(database(2 * MIB)), { owner: 'a' });
     const before = await readdir(root, { recursive: true });
-    await assert.rejects(store.put('n/c/second.db', inChunks(database(8 * MIB)), { owner: 'b' }), because('Full'));
+    await assert.rejects(store.put('n/c/second.db', inChunks(database(8 * MIB)), { owner: 'b' }), failsWith('Full'));
     assert.deepEqual(await readdir(root, { recursive: true }), before);
     await store.put('n/c/third.db', inChunks(database(2 * MIB)), { owner: 'c' });
   });
@@ -59,13 +59,13 @@ describe('a volume', () => {
     await run('mount', ['-o', 'remount,ro', root]);
     const one = inChunks(database(MIB));
     const store = createFileStore({ root, name: 'backups' });
-    await assert.rejects(store.put('n/c/one.db', one, { owner: 'a' }), because('AccessDenied'));
-    const nowhere = createFileStore({ root: join(folder, 'nowhere'), name: 'backups' });
-    await assert.rejects(nowhere.put('n/c/one.db', one, { owner: 'a' }), because('BucketMissing'));
+    await assert.rejects(store.put('n/c/one.db', one, { owner: 'a' }), failsWith('AccessDenied'));
+    const nowhere = createFileStore({ root: join(dir, 'nowhere'), name: 'backups' });
+    await assert.rejects(nowhere.put('n/c/one.db', one, { owner: 'a' }), failsWith('BucketMissing'));
   });
 
   test('does not list the partial file of a killed attempt, which the next attempt replaces', async () => {
-    const root = join(folder, 'killed');
+    const root = join(dir, 'killed');
     await mkdir(join(root, 'n/c'), { recursive: true });
     // A process that is killed while it writes leaves such a file.
     await writeFile(join(root, 'n/c/one.db.a.part'), randomBytes(1_000));
@@ -76,7 +76,7 @@ describe('a volume', () => {
   });
 
   test('that is too small for a new member is rejected before the download, with a message that names spec.storage.size', async () => {
-    const root = join(folder, 'source');
+    const root = join(dir, 'source');
     await mkdir(root);
     const store = createFileStore({ root, name: 'backups' });
     await store.put('one.db', inChunks(database(3 * MIB)), { owner: 'a' });

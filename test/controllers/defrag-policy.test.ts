@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicySpec } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import { timesOf } from '../../runtime/adapters/calendar.ts';
+import { computeScheduleTimes } from '../../runtime/adapters/calendar.ts';
 import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
 import {
   type DefragPolicyContext,
@@ -19,15 +19,15 @@ import { fakeKubeStore, type Obj } from '../fakes/fake-kube-store.ts';
 const NAMESPACE = 'team-a';
 const MINUTE = 60_000;
 
-type Referring = KubeObject & { spec: { clusterRef: { name: string } } };
+type WithClusterRef = KubeObject & { spec: { clusterRef: { name: string } } };
 
-const openStage = (spec: EtcdDefragPolicySpec) => {
+const createHarness = (spec: EtcdDefragPolicySpec) => {
   let now = Date.parse('2030-01-01T00:30:00Z');
   const store = fakeKubeStore({ now: () => now, ownedUpdates: false });
   store.put(resources.namespaces, { metadata: { name: NAMESPACE }, status: { phase: 'Active' } });
   const list = <T extends KubeObject>(resource: Resource<T>): Stored<T>[] =>
     store.list(resource, NAMESPACE) as unknown as Stored<T>[];
-  const cache = <T extends Referring>(resource: Resource<T>): Cache<T> => ({
+  const cache = <T extends WithClusterRef>(resource: Resource<T>): Cache<T> => ({
     get: (namespace, name) => store.get({ resource, namespace, name }) as unknown as Stored<T> | undefined,
     byIndex: (key) =>
       list(resource).filter((one) => clusterKey({ namespace: NAMESPACE, name: one.spec.clusterRef.name }) === key),
@@ -36,9 +36,9 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
   const ctx: DefragPolicyContext = {
     kube: kubeInProcess(store).kube,
     clock: { now: () => now } as DefragPolicyContext['clock'],
-    announce: () => {},
+    recordEvent: () => {},
     caches: { defrags: cache(defragKind), defragPolicies: cache(defragPolicyKind) },
-    timesOf,
+    timesOf: computeScheduleTimes,
   };
   const metadata = { name: 'hourly', namespace: NAMESPACE };
   const object = { apiVersion: API_VERSION, kind: 'EtcdDefragPolicy', metadata, spec };
@@ -46,48 +46,48 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
 
   const runs = (): Stored<EtcdDefrag>[] => list(defragKind);
   /** Completes each run a minute after it was created. */
-  const carryOut = (): void => {
+  const completeRuns = (): void => {
     for (const run of runs()) {
       if (run.status?.phase !== undefined) continue;
       const status = { phase: 'Complete', completedAt: new Date(now).toISOString() };
       store.put(defragKind, { ...run, status } as unknown as Obj);
     }
   };
-  const pass = async (minutes: number): Promise<void> => {
+  const advance = async (minutes: number): Promise<void> => {
     for (let left = minutes; left > 0; left -= 1) {
       now += MINUTE;
-      carryOut();
-      for (let passes = 0; ; passes += 1) {
-        assert.ok(passes < 10, 'reconciliation converges');
-        const again = await reconcileDefragPolicy(ctx, NAMESPACE, 'hourly', new AbortController().signal);
-        if (again === undefined || again > 1_000) break;
+      completeRuns();
+      for (let reconciles = 0; ; reconciles += 1) {
+        assert.ok(reconciles < 10, 'reconciliation converges');
+        const requeueAfterMs = await reconcileDefragPolicy(ctx, NAMESPACE, 'hourly', new AbortController().signal);
+        if (requeueAfterMs === undefined || requeueAfterMs > 1_000) break;
       }
     }
   };
-  return { runs, pass, policy: () => list(defragPolicyKind)[0] };
+  return { runs, advance, policy: () => list(defragPolicyKind)[0] };
 };
 
 test('an EtcdDefragPolicy creates an EtcdDefrag every hour and honours historyLimit', async () => {
   const rule = { quotaUsageAbove: '80%' };
-  const stage = openStage({
+  const harness = createHarness({
     clusterRef: { name: 'demo' },
     schedule: '0 * * * *',
     rule,
     ttlSecondsAfterFinished: 86_400,
     historyLimit: 2,
   });
-  await stage.pass(29);
-  assert.equal(stage.runs().length, 0, 'no run before the scheduled time');
-  await stage.pass(2);
-  const [first] = stage.runs();
+  await harness.advance(29);
+  assert.equal(harness.runs().length, 0, 'no run before the scheduled time');
+  await harness.advance(2);
+  const [first] = harness.runs();
   assert.equal(first?.metadata.name, `hourly-${Date.parse('2030-01-01T01:00:00Z') / 1_000}`);
   assert.deepEqual(first.spec, { clusterRef: { name: 'demo' }, rule, ttlSecondsAfterFinished: 86_400 });
-  assert.equal(first.metadata.ownerReferences?.[0]?.uid, stage.policy()?.metadata.uid);
-  await stage.pass(240);
+  assert.equal(first.metadata.ownerReferences?.[0]?.uid, harness.policy()?.metadata.uid);
+  await harness.advance(240);
   assert.deepEqual(
-    stage.runs().map(({ metadata }) => metadata.name),
+    harness.runs().map(({ metadata }) => metadata.name),
     [4, 5].map((hour) => `hourly-${Date.UTC(2030, 0, 1, hour) / 1_000}`),
   );
-  assert.equal(stage.policy()?.status?.lastScheduleTime, '2030-01-01T05:00:00.000Z');
-  assert.equal(stage.policy()?.status?.lastSuccessfulTime, '2030-01-01T05:01:00.000Z');
+  assert.equal(harness.policy()?.status?.lastScheduleTime, '2030-01-01T05:00:00.000Z');
+  assert.equal(harness.policy()?.status?.lastSuccessfulTime, '2030-01-01T05:01:00.000Z');
 });

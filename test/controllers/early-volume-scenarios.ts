@@ -2,195 +2,195 @@
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
-import { bootstrapped, canaryLives } from './canary.ts';
+import { assertCanary, bootstrapped } from './canary.ts';
+import { CLUSTER, type Harness } from './harness.ts';
 import type { Scenario } from './scenario.ts';
-import { CLUSTER, type Stage } from './stage.ts';
 
-const early = ({ volumes }: Stage) =>
+const earlyVolume = ({ volumes }: Harness) =>
   volumes.find(({ metadata }) => metadata.annotations?.[ANNOTATIONS.madeEarly] !== undefined);
 
-const placeholders = ({ pods }: Stage) =>
+const placeholders = ({ pods }: Harness) =>
   pods.filter(({ metadata }) => metadata.labels?.[LABELS.role] === PLACEHOLDER_ROLE);
 
 /** Scales to five members and returns the name of the early volume, while member 3 is still pulling its image. */
-const growSlowly = async (stage: Stage): Promise<string> => {
-  stage.kubelet.pullSlowly(new RegExp(`^${CLUSTER}-3-`));
-  stage.edit({ replicas: 5 });
-  await stage.until((now) => early(now) !== undefined, 'the next volume exists');
-  await stage.pass(1_000);
-  return early(stage)?.metadata.name ?? '';
+const scaleUpSlowly = async (harness: Harness): Promise<string> => {
+  harness.kubelet.pullSlowly(new RegExp(`^${CLUSTER}-3-`));
+  harness.edit({ replicas: 5 });
+  await harness.until((now) => earlyVolume(now) !== undefined, 'the next volume exists');
+  await harness.advance(1_000);
+  return earlyVolume(harness)?.metadata.name ?? '';
 };
 
-const finish = async (stage: Stage): Promise<void> => {
-  stage.kubelet.pullSlowly(undefined);
-  await stage.settled();
+const finish = async (harness: Harness): Promise<void> => {
+  harness.kubelet.pullSlowly(undefined);
+  await harness.settled();
 };
 
-const endsWith = (members: number) => async (stage: Stage) => {
-  assert.equal((await stage.membership())?.members.length, members);
-  assert.equal(stage.pods.length, members);
-  assert.equal(stage.volumes.length, members);
-  await canaryLives(stage);
+const assertMembers = (members: number) => async (harness: Harness) => {
+  assert.equal((await harness.membership())?.members.length, members);
+  assert.equal(harness.pods.length, members);
+  assert.equal(harness.volumes.length, members);
+  await assertCanary(harness);
 };
 
-const before = (stage: Stage) => bootstrapped(stage, { storage: { size: '1Gi' } });
+const setup = (harness: Harness) => bootstrapped(harness, { storage: { size: '1Gi' } });
 
 export const earlyVolumeScenarios: readonly Scenario[] = [
   {
     name: 'provisions the next volume while a learner starts, and starts the next member on it',
-    before,
-    play: async (stage) => {
-      const name = await growSlowly(stage);
-      assert.equal(early(stage)?.status?.phase, 'Bound');
-      assert.deepEqual(placeholders(stage), []);
-      assert.equal((await stage.membership())?.members.length, 4);
-      assert.equal(early(stage)?.metadata.ownerReferences, undefined, 'the garbage collector cannot delete it');
-      await finish(stage);
-      assert.equal(stage.podOf(4).metadata.name, name);
-      assert.equal(early(stage)?.metadata.annotations?.[ANNOTATIONS.madeEarly], 'used');
+    setup,
+    run: async (harness) => {
+      const name = await scaleUpSlowly(harness);
+      assert.equal(earlyVolume(harness)?.status?.phase, 'Bound');
+      assert.deepEqual(placeholders(harness), []);
+      assert.equal((await harness.membership())?.members.length, 4);
+      assert.equal(earlyVolume(harness)?.metadata.ownerReferences, undefined, 'the garbage collector cannot delete it');
+      await finish(harness);
+      assert.equal(harness.podOf(4).metadata.name, name);
+      assert.equal(earlyVolume(harness)?.metadata.annotations?.[ANNOTATIONS.madeEarly], 'used');
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: 'leaves no early volume behind after a slow scale-up',
-    before,
-    play: async (stage) => {
-      await growSlowly(stage);
-      await finish(stage);
+    setup,
+    run: async (harness) => {
+      await scaleUpSlowly(harness);
+      await finish(harness);
     },
-    ends: endsWith(5),
+    verify: assertMembers(5),
   },
   {
     name: 'deletes an early volume and its placeholder when the scale-up is reverted',
-    before,
-    play: async (stage) => {
-      stage.kubelet.refuse(/placeholder/);
-      await growSlowly(stage);
-      assert.equal(placeholders(stage).length, 1);
-      stage.edit({ replicas: 3 });
-      await finish(stage);
+    setup,
+    run: async (harness) => {
+      harness.kubelet.makeUnschedulable(/placeholder/);
+      await scaleUpSlowly(harness);
+      assert.equal(placeholders(harness).length, 1);
+      harness.edit({ replicas: 3 });
+      await finish(harness);
     },
-    ends: endsWith(3),
-    immortal: true,
+    verify: assertMembers(3),
+    skipCrashes: true,
   },
   {
     name: 'recreates an early volume when the storage size changes',
-    before,
-    play: async (stage) => {
-      const name = await growSlowly(stage);
-      stage.edit({ storage: { size: '2Gi' } });
-      await stage.until(
+    setup,
+    run: async (harness) => {
+      const name = await scaleUpSlowly(harness);
+      harness.edit({ storage: { size: '2Gi' } });
+      await harness.until(
         (now) => now.get(resources.persistentvolumeclaims, name) === undefined,
         'the early volume is deleted',
       );
-      await finish(stage);
+      await finish(harness);
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: "abandons an early volume when its member cannot be scheduled on the volume's node",
-    before,
-    play: async (stage) => {
-      const name = await growSlowly(stage);
-      stage.kubelet.refuse(new RegExp(`^${name}$`));
-      await finish(stage);
-      assert.notEqual(stage.podOf(4).metadata.name, name);
+    setup,
+    run: async (harness) => {
+      const name = await scaleUpSlowly(harness);
+      harness.kubelet.makeUnschedulable(new RegExp(`^${name}$`));
+      await finish(harness);
+      assert.notEqual(harness.podOf(4).metadata.name, name);
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: 'scales up without warnings when the API server rejects placeholder Pods',
-    before,
-    play: async (stage) => {
-      stage.between(async (call, happen) => {
+    setup,
+    run: async (harness) => {
+      harness.intercept(async (call, proceed) => {
         if (/^create pods.*placeholder/.test(call.what)) throw new KubeError('Forbidden', 'no probes', { status: 403 });
-        return happen();
+        return proceed();
       });
-      await growSlowly(stage);
-      assert.notEqual(early(stage)?.status?.phase, 'Bound');
-      await finish(stage);
+      await scaleUpSlowly(harness);
+      assert.notEqual(earlyVolume(harness)?.status?.phase, 'Bound');
+      await finish(harness);
       assert.deepEqual(
-        stage.announced.filter(({ type }) => type === 'Warning'),
+        harness.events.filter(({ type }) => type === 'Warning'),
         [],
       );
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: 'backs off when a quota rejects the early volume',
-    before,
-    play: async (stage) => {
+    setup,
+    run: async (harness) => {
       let tries = 0;
       let isFull = true;
-      stage.between(async (call, happen) => {
-        if (!isFull || !new RegExp(`^create persistentvolumeclaims.*${CLUSTER}-4-`).test(call.what)) return happen();
+      harness.intercept(async (call, proceed) => {
+        if (!isFull || !new RegExp(`^create persistentvolumeclaims.*${CLUSTER}-4-`).test(call.what)) return proceed();
         tries += 1;
         throw new KubeError('Forbidden', 'exceeded quota', { status: 403 });
       });
-      stage.kubelet.pullSlowly(new RegExp(`^${CLUSTER}-3-`));
-      stage.edit({ replicas: 5 });
-      await stage.pass(30_000);
+      harness.kubelet.pullSlowly(new RegExp(`^${CLUSTER}-3-`));
+      harness.edit({ replicas: 5 });
+      await harness.advance(30_000);
       assert.ok(tries === 1 || tries === 2, `${tries} tries`);
       isFull = false;
-      await finish(stage);
+      await finish(harness);
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: 'repairs the cluster while the deletion of an early volume is forbidden',
-    before,
-    play: async (stage) => {
-      const name = await growSlowly(stage);
+    setup,
+    run: async (harness) => {
+      const name = await scaleUpSlowly(harness);
       let isRefused = true;
-      stage.between(async (call, happen) => {
+      harness.intercept(async (call, proceed) => {
         if (isRefused && new RegExp(`^delete persistentvolumeclaims.*${name}`).test(call.what))
           throw new KubeError('Forbidden', 'volumes are protected', { status: 403 });
-        return happen();
+        return proceed();
       });
-      stage.edit({ replicas: 3 });
-      await stage.pass(10_000);
-      const { metadata } = stage.podOf(1);
-      stage.remove(resources.pods, metadata.name);
-      await stage.pass(30_000);
-      assert.notEqual(stage.podOf(1).metadata.uid, metadata.uid);
-      assert.equal(early(stage)?.metadata.name, name);
+      harness.edit({ replicas: 3 });
+      await harness.advance(10_000);
+      const { metadata } = harness.podOf(1);
+      harness.remove(resources.pods, metadata.name);
+      await harness.advance(30_000);
+      assert.notEqual(harness.podOf(1).metadata.uid, metadata.uid);
+      assert.equal(earlyVolume(harness)?.metadata.name, name);
       isRefused = false;
-      await stage.pass(120_000);
-      await finish(stage);
+      await harness.advance(120_000);
+      await finish(harness);
     },
-    ends: endsWith(3),
-    immortal: true,
+    verify: assertMembers(3),
+    skipCrashes: true,
   },
   {
     name: 'keeps the volume of a member that an older operator version started on an early volume',
-    before,
-    play: async (stage) => {
-      const name = await growSlowly(stage);
-      await finish(stage);
-      stage.change(resources.persistentvolumeclaims, name, ({ metadata }) => {
+    setup,
+    run: async (harness) => {
+      const name = await scaleUpSlowly(harness);
+      await finish(harness);
+      harness.change(resources.persistentvolumeclaims, name, ({ metadata }) => {
         metadata.annotations = { ...metadata.annotations, [ANNOTATIONS.madeEarly]: 'unused' };
       });
-      await stage.pass(5_000);
-      assert.equal(stage.get(resources.persistentvolumeclaims, name)?.metadata.deletionTimestamp, undefined);
-      assert.equal(stage.podOf(4).metadata.name, name);
+      await harness.advance(5_000);
+      assert.equal(harness.get(resources.persistentvolumeclaims, name)?.metadata.deletionTimestamp, undefined);
+      assert.equal(harness.podOf(4).metadata.name, name);
     },
-    ends: endsWith(5),
-    immortal: true,
+    verify: assertMembers(5),
+    skipCrashes: true,
   },
   {
     name: 'does not retain the early volume of a deleted cluster',
-    before,
-    play: async (stage) => {
-      stage.kubelet.refuse(/placeholder/);
-      await growSlowly(stage);
-      stage.remove(resources.etcdclusters, CLUSTER);
-      await stage.until(({ members, pods }) => members.length + pods.length === 0, 'the cluster is gone');
-      assert.equal(early(stage), undefined);
+    setup,
+    run: async (harness) => {
+      harness.kubelet.makeUnschedulable(/placeholder/);
+      await scaleUpSlowly(harness);
+      harness.remove(resources.etcdclusters, CLUSTER);
+      await harness.until(({ members, pods }) => members.length + pods.length === 0, 'the cluster is gone');
+      assert.equal(earlyVolume(harness), undefined);
     },
   },
 ];

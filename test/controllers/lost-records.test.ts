@@ -7,45 +7,45 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { DATA_VOLUME } from '../../api/names.ts';
 import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
-import { assertSound } from './ending.ts';
-import { CLUSTER, openStage, type Stage } from './stage.ts';
-import { both, bringCertificates } from './tls-secrets.ts';
+import { assertInvariants } from './final-state.ts';
+import { CLUSTER, createHarness, type Harness } from './harness.ts';
+import { fullTls, putCertificates } from './tls-secrets.ts';
 
 type Spec = Record<string, unknown>;
 
-const forget = (stage: Stage, resource: Resource, names: readonly string[]): void => {
+const clearStatus = (harness: Harness, resource: Resource, names: readonly string[]): void => {
   for (const name of names) {
-    stage.change(resource, name, (object: KubeObject & { status?: unknown }) => {
+    harness.change(resource, name, (object: KubeObject & { status?: unknown }) => {
       delete object.status;
     });
   }
 };
-const forgetClaim = (stage: Stage): void => forget(stage, resources.etcdclusters, [CLUSTER]);
-const forgetMembers = (stage: Stage): void =>
-  forget(
-    stage,
+const clearClusterStatus = (harness: Harness): void => clearStatus(harness, resources.etcdclusters, [CLUSTER]);
+const clearMemberStatus = (harness: Harness): void =>
+  clearStatus(
+    harness,
     resources.etcdmembers,
-    stage.members.map(({ metadata }) => metadata.name),
+    harness.members.map(({ metadata }) => metadata.name),
   );
 
 /** Ways in which a user or tool can lose the records. Each one finishes by applying the edit. */
-const losses: Readonly<Record<string, (stage: Stage, edit: Spec) => void>> = {
-  'the status of every object': (stage, edit) => {
-    forgetClaim(stage);
-    forgetMembers(stage);
-    forget(stage, resources.etcdquorums, [CLUSTER]);
-    stage.edit(edit);
+const losses: Readonly<Record<string, (harness: Harness, edit: Spec) => void>> = {
+  'the status of every object': (harness, edit) => {
+    clearClusterStatus(harness);
+    clearMemberStatus(harness);
+    clearStatus(harness, resources.etcdquorums, [CLUSTER]);
+    harness.edit(edit);
   },
-  'the EtcdQuorum and the status of all other objects': (stage, edit) => {
-    forgetClaim(stage);
-    forgetMembers(stage);
-    stage.remove(resources.etcdquorums, CLUSTER);
-    stage.edit(edit);
+  'the EtcdQuorum and the status of all other objects': (harness, edit) => {
+    clearClusterStatus(harness);
+    clearMemberStatus(harness);
+    harness.remove(resources.etcdquorums, CLUSTER);
+    harness.edit(edit);
   },
-  'the EtcdQuorum and the EtcdCluster, which is reapplied': (stage, edit) => {
-    stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
-    stage.remove(resources.etcdquorums, CLUSTER);
-    stage.apply({ replicas: 3, ...edit });
+  'the EtcdQuorum and the EtcdCluster, which is reapplied': (harness, edit) => {
+    harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
+    harness.remove(resources.etcdquorums, CLUSTER);
+    harness.apply({ replicas: 3, ...edit });
   },
 };
 
@@ -68,65 +68,65 @@ const changes: readonly { readonly what: string; readonly from: Spec; readonly t
 ];
 
 /** The storage of current and future members, and the certificates that they use. */
-const homes = ({ pods, members, volumes }: Stage): unknown => ({
+const storageAndTls = ({ pods, members, volumes }: Harness): unknown => ({
   pods: pods.map(({ metadata, spec }) => [metadata.name, spec?.volumes?.find(({ name }) => name === DATA_VOLUME)]),
   volumes: volumes.map(({ metadata, spec }) => [metadata.name, spec?.storageClassName, spec?.resources]),
   members: members.map(({ spec }) => [spec.storage.medium, spec.volumeClaimTemplate?.spec, spec.tls]),
 });
 
-const keepsAll = async (from: Spec, change: (stage: Stage) => void): Promise<void> => {
-  const stage = openStage();
-  bringCertificates(stage);
-  stage.apply({ replicas: 3, ...from });
-  await stage.settled();
-  await stage.put('canary', 'alive');
-  const before = homes(stage);
-  change(stage);
-  await stage.pass(300_000);
-  assert.deepEqual(homes(stage), before);
-  assert.equal(await stage.read('canary'), 'alive');
-  stage.close();
-  assertSound(stage);
+const assertUnchanged = async (from: Spec, change: (harness: Harness) => void): Promise<void> => {
+  const harness = createHarness();
+  putCertificates(harness);
+  harness.apply({ replicas: 3, ...from });
+  await harness.settled();
+  await harness.put('canary', 'alive');
+  const before = storageAndTls(harness);
+  change(harness);
+  await harness.advance(300_000);
+  assert.deepEqual(storageAndTls(harness), before);
+  assert.equal(await harness.read('canary'), 'alive');
+  harness.close();
+  assertInvariants(harness);
 };
 
 describe('a running cluster keeps', () => {
   for (const { what, from, to } of changes) {
     for (const [lost, lose] of Object.entries(losses))
-      test(`${what}. Lost: ${lost}`, () => keepsAll(from, (stage) => lose(stage, to)));
+      test(`${what}. Lost: ${lost}`, () => assertUnchanged(from, (harness) => lose(harness, to)));
   }
 
   test('its TLS. Lost: the status of every object', () =>
-    keepsAll({ tls: both }, (stage) => losses['the status of every object']?.(stage, { tls: null })));
+    assertUnchanged({ tls: fullTls }, (harness) => losses['the status of every object']?.(harness, { tls: null })));
 
   // Crossplane may write the old owner reference back to orphaned objects, which are then garbage-collected with the
   // old EtcdCluster (docs/design/deletion.md#orphaning).
   for (const replicas of [1, 3]) {
     test(`its data when the spec switches to memory. Lost: the EtcdQuorum and all ${replicas} EtcdMembers`, async () => {
-      const stage = openStage();
-      stage.apply({ replicas });
-      await stage.settled();
-      await stage.put('canary', 'alive');
+      const harness = createHarness();
+      harness.apply({ replicas });
+      await harness.settled();
+      await harness.put('canary', 'alive');
       const composed = [
         { resource: resources.etcdquorums, names: [CLUSTER] },
-        { resource: resources.etcdmembers, names: stage.members.map(({ metadata }) => metadata.name) },
+        { resource: resources.etcdmembers, names: harness.members.map(({ metadata }) => metadata.name) },
       ];
-      const owners = structuredClone(stage.quorum?.metadata.ownerReferences) ?? [];
-      stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
+      const owners = structuredClone(harness.quorum?.metadata.ownerReferences) ?? [];
+      harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
       for (const { resource, names } of composed) {
         for (const name of names) {
-          stage.change<KubeObject>(resource, name, ({ metadata }) => {
+          harness.change<KubeObject>(resource, name, ({ metadata }) => {
             metadata.ownerReferences = owners;
           });
         }
       }
-      assert.equal(stage.quorum, undefined, 'the EtcdQuorum was deleted with its old owner');
-      stage.apply({ replicas, storage: { medium: 'Memory', size: '64Mi' } });
-      await stage.pass(300_000);
-      assert.equal(await stage.read('canary'), 'alive');
-      assert.equal((await stage.membership())?.members.length, replicas);
-      assert.equal(stage.pods.length, replicas);
-      stage.close();
-      assertSound(stage);
+      assert.equal(harness.quorum, undefined, 'the EtcdQuorum was deleted with its old owner');
+      harness.apply({ replicas, storage: { medium: 'Memory', size: '64Mi' } });
+      await harness.advance(300_000);
+      assert.equal(await harness.read('canary'), 'alive');
+      assert.equal((await harness.membership())?.members.length, replicas);
+      assert.equal(harness.pods.length, replicas);
+      harness.close();
+      assertInvariants(harness);
     });
   }
 });

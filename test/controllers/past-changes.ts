@@ -7,7 +7,7 @@ import type { Change } from '../fakes/fake-kube-store.ts';
 
 /** Calls back with a description whenever a write loses or duplicates an entry. */
 export const watchPastChanges =
-  (wrong: (what: string) => void) =>
+  (onViolation: (what: string) => void) =>
   ({ object, before }: Change): void => {
     const was = (before as unknown as EtcdQuorum | undefined)?.status;
     const is = (object as unknown as EtcdQuorum).status;
@@ -17,5 +17,5 @@ export const watchPastChanges =
     const hasEnded = operation !== undefined && operation.id !== is.operation?.id;
     const expected = [...pastChanges.map(({ id }) => id), ...(hasEnded ? [operation.id] : [])].slice(-20).join();
     const found = (is.pastChanges ?? []).map(({ id }) => id).join();
-    if (found !== expected) wrong(`status.pastChanges is ${found}, expected ${expected}`);
+    if (found !== expected) onViolation(`status.pastChanges is ${found}, expected ${expected}`);
   };

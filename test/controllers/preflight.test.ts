@@ -4,43 +4,48 @@ import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { plan } from '../../kubectl/commands/plan/command.ts';
-import { merged } from '../../kubectl/commands/plan/edit.ts';
+import { applyMergePatch } from '../../kubectl/commands/plan/edit.ts';
 import { runAs } from '../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { Refusal } from '../fakes/fake-kube-store.ts';
-import { canaryLives, withCluster } from './canary.ts';
+import { StatusError } from '../fakes/fake-kube-store.ts';
+import { assertCanary, withCluster } from './canary.ts';
+import { CLUSTER, type Harness } from './harness.ts';
 import { storeSnapshot } from './recovery-scenarios.ts';
-import { CLUSTER, type Stage } from './stage.ts';
 import { condition } from './tls-scenarios.ts';
 
 /** Rejects the Pods for which the callback returns a message. */
-const rejectPods = (stage: Stage, objection: (pod: Pod) => string | undefined, status = 403): void =>
-  stage.store.admitBy((object) => {
-    const message = object.kind === 'Pod' ? objection(object as unknown as Pod) : undefined;
-    if (message !== undefined) throw new Refusal(status, 'Forbidden', message);
+const rejectPods = (harness: Harness, rejectionFor: (pod: Pod) => string | undefined, status = 403): void =>
+  harness.store.setAdmission((object) => {
+    const message = object.kind === 'Pod' ? rejectionFor(object as unknown as Pod) : undefined;
+    if (message !== undefined) throw new StatusError(status, 'Forbidden', message);
   });
 
 const memoryLimit = (pod: Pod) => pod.spec?.containers[0]?.resources?.limits?.memory;
 const limitRange = (pod: Pod) =>
   memoryLimit(pod) === '2Gi' ? 'maximum memory usage per Container is 1Gi, but limit is 2Gi' : undefined;
 const limits = (memory: string) => ({ resources: { limits: { memory } } });
-const podUIDs = (stage: Stage) => stage.pods.map(({ metadata }) => metadata.uid);
+const podUIDs = (harness: Harness) => harness.pods.map(({ metadata }) => metadata.uid);
 
-const stalled = async (stage: Stage, reason: string, message: RegExp): Promise<void> => {
-  await stage.until((now) => condition(now, 'Stalled')?.reason === reason, `Stalled has reason ${reason}`);
-  assert.match(condition(stage, 'Stalled')?.message ?? '', message);
+const assertStalled = async (harness: Harness, reason: string, message: RegExp): Promise<void> => {
+  await harness.until((now) => condition(now, 'Stalled')?.reason === reason, `Stalled has reason ${reason}`);
+  assert.match(condition(harness, 'Stalled')?.message ?? '', message);
 };
 
 /** Applies an edit that must be held, and asserts that no Pod was deleted. */
-const held = async (stage: Stage, edit: Record<string, unknown>, reason: string, message: RegExp): Promise<void> => {
-  const before = podUIDs(stage);
-  stage.edit(edit);
-  await stalled(stage, reason, message);
-  await stage.pass(60_000);
-  assert.deepEqual(podUIDs(stage), before);
-  assert.equal(condition(stage, 'Available')?.reason, 'QuorumHealthy');
-  assert.equal(condition(stage, 'Ready')?.status, 'False');
-  assert.ok(!stage.announced.some((event) => event.reason === 'RollingOut'), 'no event announces a restart');
+const assertHeld = async (
+  harness: Harness,
+  edit: Record<string, unknown>,
+  reason: string,
+  message: RegExp,
+): Promise<void> => {
+  const before = podUIDs(harness);
+  harness.edit(edit);
+  await assertStalled(harness, reason, message);
+  await harness.advance(60_000);
+  assert.deepEqual(podUIDs(harness), before);
+  assert.equal(condition(harness, 'Available')?.reason, 'QuorumHealthy');
+  assert.equal(condition(harness, 'Ready')?.status, 'False');
+  assert.ok(!harness.events.some((event) => event.reason === 'RollingOut'), 'no event announces a restart');
 };
 
 describe('a rollout', () => {
@@ -50,101 +55,113 @@ describe('a rollout', () => {
   ] as const) {
     it(
       `keeps ${what} running while the new Pod is rejected, and continues once it is admitted`,
-      withCluster(spec, async (stage) => {
-        rejectPods(stage, limitRange);
+      withCluster(spec, async (harness) => {
+        rejectPods(harness, limitRange);
         // For in-memory members, the storage size is added to the memory limit.
-        await held(stage, limits('storage' in spec ? '1Gi' : '2Gi'), 'PodRefused', /keeps running.*maximum memory/);
-        stage.store.admitBy(undefined);
-        await stage.settled();
-        assert.ok(stage.pods.every((pod) => memoryLimit(pod) === '2Gi'));
-        await canaryLives(stage);
+        await assertHeld(
+          harness,
+          limits('storage' in spec ? '1Gi' : '2Gi'),
+          'PodRefused',
+          /keeps running.*maximum memory/,
+        );
+        harness.store.setAdmission(undefined);
+        await harness.settled();
+        assert.ok(harness.pods.every((pod) => memoryLimit(pod) === '2Gi'));
+        await assertCanary(harness);
       }),
     );
   }
 
   it(
     'stops between two in-memory members if admission starts rejecting Pods midway',
-    withCluster({ storage: { medium: 'Memory', size: '1Gi' } }, async (stage) => {
-      rejectPods(stage, (pod) => (stage.pods.some(memoryLimit) ? limitRange(pod) : undefined));
-      stage.edit(limits('1Gi'));
-      await stalled(stage, 'PodRefused', /maximum memory/);
-      assert.equal((await stage.membership())?.members.length, 3);
+    withCluster({ storage: { medium: 'Memory', size: '1Gi' } }, async (harness) => {
+      rejectPods(harness, (pod) => (harness.pods.some(memoryLimit) ? limitRange(pod) : undefined));
+      harness.edit(limits('1Gi'));
+      await assertStalled(harness, 'PodRefused', /maximum memory/);
+      assert.equal((await harness.membership())?.members.length, 3);
     }),
   );
 
   it(
     'is held by a webhook that is down',
-    withCluster({ replicas: 1 }, async (stage) => {
-      rejectPods(stage, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
-      await held(stage, limits('2Gi'), 'PodRefused', /mesh\.example\.com/);
+    withCluster({ replicas: 1 }, async (harness) => {
+      rejectPods(harness, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
+      await assertHeld(harness, limits('2Gi'), 'PodRefused', /mesh\.example\.com/);
     }),
   );
 
   it(
     'stops no member while the dry run fails, and reports the cause after the progress deadline',
-    withCluster({ replicas: 1, progressDeadlineSeconds: 60 }, async (stage) => {
-      const before = podUIDs(stage);
-      rejectPods(stage, () => 'the server is shutting down', 503);
-      stage.edit(limits('2Gi'));
-      await stage.pass(90_000);
-      assert.match(condition(stage, 'Progressing')?.message ?? '', /can be checked: .*shutting down/);
-      assert.deepEqual(podUIDs(stage), before);
+    withCluster({ replicas: 1, progressDeadlineSeconds: 60 }, async (harness) => {
+      const before = podUIDs(harness);
+      rejectPods(harness, () => 'the server is shutting down', 503);
+      harness.edit(limits('2Gi'));
+      await harness.advance(90_000);
+      assert.match(condition(harness, 'Progressing')?.message ?? '', /can be checked: .*shutting down/);
+      assert.deepEqual(podUIDs(harness), before);
     }),
   );
 
   it(
     'proceeds under a ResourceQuota that has room once the old Pod is gone, and is held by one that does not',
-    withCluster({ replicas: 1, ...limits('1Gi') }, async (stage) => {
-      rejectPods(stage, (pod) => {
-        const [requested, used] = [memoryLimit(pod), stage.pods.map(memoryLimit)[0] ?? '0'];
+    withCluster({ replicas: 1, ...limits('1Gi') }, async (harness) => {
+      rejectPods(harness, (pod) => {
+        const [requested, used] = [memoryLimit(pod), harness.pods.map(memoryLimit)[0] ?? '0'];
         return Number.parseInt(requested ?? '0', 10) + Number.parseInt(used, 10) > 2
           ? `exceeded quota: team, requested: limits.memory=${requested}, used: limits.memory=${used}, limited: limits.memory=2Gi`
           : undefined;
       });
-      await held(stage, limits('3Gi'), 'PodRefused', /exceeded quota: team/);
-      stage.edit(limits('2Gi'));
-      await stage.until(({ pods }) => pods.some((pod) => memoryLimit(pod) === '2Gi'), 'the member restarts');
-      await stage.settled();
+      await assertHeld(harness, limits('3Gi'), 'PodRefused', /exceeded quota: team/);
+      harness.edit(limits('2Gi'));
+      await harness.until(({ pods }) => pods.some((pod) => memoryLimit(pod) === '2Gi'), 'the member restarts');
+      await harness.settled();
     }),
   );
 
   it(
     'keeps a member whose local volume is on a node that the new Pod excludes',
-    withCluster({ replicas: 1 }, (stage) =>
-      held(stage, { nodeSelector: { disk: 'ssd' } }, 'Unschedulable', /is on node node-0, which the nodeSelector/),
+    withCluster({ replicas: 1 }, (harness) =>
+      assertHeld(
+        harness,
+        { nodeSelector: { disk: 'ssd' } },
+        'Unschedulable',
+        /is on node node-0, which the nodeSelector/,
+      ),
     ),
   );
 
   it(
     'is held by a taint on the node of its volume, unless admission adds the toleration',
-    withCluster({ replicas: 1 }, async (stage) => {
-      const node = stage.store.get({ resource: resources.nodes, name: 'node-0' });
-      stage.store.put(resources.nodes, { ...node, spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
-      await held(stage, limits('2Gi'), 'Unschedulable', /taint dedicated/);
-      stage.store.admitBy(({ spec }) => Object.assign(spec ?? {}, { tolerations: [{ key: 'dedicated' }] }));
-      await stage.settled();
+    withCluster({ replicas: 1 }, async (harness) => {
+      const node = harness.store.get({ resource: resources.nodes, name: 'node-0' });
+      harness.store.put(resources.nodes, { ...node, spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
+      await assertHeld(harness, limits('2Gi'), 'Unschedulable', /taint dedicated/);
+      harness.store.setAdmission(({ spec }) => Object.assign(spec ?? {}, { tolerations: [{ key: 'dedicated' }] }));
+      await harness.settled();
     }),
   );
 
   it(
     'still expands volumes while it is held',
-    withCluster({ storage: { size: '1Gi' } }, async (stage) => {
-      await held(stage, { nodeSelector: { disk: 'ssd' } }, 'Unschedulable', /nodeSelector/);
-      stage.edit({ storage: { size: '4Gi' } });
-      await stage.pass(20_000);
-      assert.ok(stage.volumes.every(({ spec }) => spec?.resources?.requests?.storage === '4Gi'));
-      assert.equal(condition(stage, 'Stalled')?.reason, 'Unschedulable');
+    withCluster({ storage: { size: '1Gi' } }, async (harness) => {
+      await assertHeld(harness, { nodeSelector: { disk: 'ssd' } }, 'Unschedulable', /nodeSelector/);
+      harness.edit({ storage: { size: '4Gi' } });
+      await harness.advance(20_000);
+      assert.ok(harness.volumes.every(({ spec }) => spec?.resources?.requests?.storage === '4Gi'));
+      assert.equal(condition(harness, 'Stalled')?.reason, 'Unschedulable');
     }),
   );
 
   it(
     'transfers leadership before it deletes the Pod of the leader',
-    withCluster({}, async (stage) => {
-      const leader = stage.podOf(stage.leader()).metadata.name;
-      const from = stage.writes.length;
-      stage.edit(limits('2Gi'));
-      await stage.until(({ pods }) => pods.filter(memoryLimit).length === 3, 'all members have restarted');
-      const calls = stage.writes.slice(from).filter((call) => call === 'moveLeader' || call.startsWith('delete pods'));
+    withCluster({}, async (harness) => {
+      const leader = harness.podOf(harness.leader()).metadata.name;
+      const from = harness.writes.length;
+      harness.edit(limits('2Gi'));
+      await harness.until(({ pods }) => pods.filter(memoryLimit).length === 3, 'all members have restarted');
+      const calls = harness.writes
+        .slice(from)
+        .filter((call) => call === 'moveLeader' || call.startsWith('delete pods'));
       assert.deepEqual(calls.slice(2), ['moveLeader', `delete pods ${leader}`]);
     }),
   );
@@ -152,42 +169,42 @@ describe('a rollout', () => {
 
 it(
   'reports a missing Pod that cannot be created because a webhook is down',
-  withCluster({}, async (stage) => {
-    rejectPods(stage, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
-    stage.remove(resources.pods, stage.podOf(1).metadata.name);
-    await stage.until((now) => condition(now, 'Degraded')?.reason === 'PodRefused', 'the rejection is reported');
-    assert.equal(condition(stage, 'Ready')?.status, 'False');
-    stage.store.admitBy(undefined);
-    await stage.settled();
+  withCluster({}, async (harness) => {
+    rejectPods(harness, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
+    harness.remove(resources.pods, harness.podOf(1).metadata.name);
+    await harness.until((now) => condition(now, 'Degraded')?.reason === 'PodRefused', 'the rejection is reported');
+    assert.equal(condition(harness, 'Ready')?.status, 'False');
+    harness.store.setAdmission(undefined);
+    await harness.settled();
   }),
 );
 
 it(
   'keeps a member whose EtcdMember was deleted while its replacement is rejected, until the cluster is scaled down',
-  withCluster({ replicas: 5 }, async (stage) => {
-    rejectPods(stage, () => 'violates PodSecurity');
-    stage.remove(resources.etcdmembers, `${CLUSTER}-1`);
-    await stalled(stage, 'PodRefused', /demo-1 keeps running.*PodSecurity/);
-    assert.equal((await stage.membership())?.members.length, 5);
-    stage.edit({ replicas: 3 });
-    await stage.settled();
+  withCluster({ replicas: 5 }, async (harness) => {
+    rejectPods(harness, () => 'violates PodSecurity');
+    harness.remove(resources.etcdmembers, `${CLUSTER}-1`);
+    await assertStalled(harness, 'PodRefused', /demo-1 keeps running.*PodSecurity/);
+    assert.equal((await harness.membership())?.members.length, 5);
+    harness.edit({ replicas: 3 });
+    await harness.settled();
   }),
 );
 
 describe('a recovery', () => {
   const isSeed = (pod: Pod) => pod.metadata?.labels?.[LABELS.role] === SEED_ROLE;
-  const loseTwoMembers = async (stage: Stage): Promise<string> => {
-    for (const { metadata } of [stage.podOf(1), stage.podOf(2)]) {
-      stage.remove(resources.persistentvolumeclaims, metadata.name);
-      stage.remove(resources.pods, metadata.name);
+  const loseTwoMembers = async (harness: Harness): Promise<string> => {
+    for (const { metadata } of [harness.podOf(1), harness.podOf(2)]) {
+      harness.remove(resources.persistentvolumeclaims, metadata.name);
+      harness.remove(resources.pods, metadata.name);
     }
-    await stage.until(({ quorum }) => quorum?.status?.loss !== undefined, 'quorum is lost');
-    return stage.quorum?.status?.clusterID ?? '';
+    await harness.until(({ quorum }) => quorum?.status?.loss !== undefined, 'quorum is lost');
+    return harness.quorum?.status?.clusterID ?? '';
   };
-  const recovers = async (stage: Stage, lostID: string): Promise<void> => {
-    await stage.until(({ quorum }) => quorum?.status?.clusterID !== lostID, 'the cluster has a new ID');
-    await stage.settled();
-    await canaryLives(stage);
+  const assertRecovers = async (harness: Harness, lostID: string): Promise<void> => {
+    await harness.until(({ quorum }) => quorum?.status?.clusterID !== lostID, 'the cluster has a new ID');
+    await harness.settled();
+    await assertCanary(harness);
   };
 
   for (const [from, refused] of [
@@ -197,53 +214,55 @@ describe('a recovery', () => {
   ] as const) {
     it(
       `from a ${Object.keys(from)} keeps the survivor while the ${refused === isSeed ? 'seed' : 'member'} Pod is rejected`,
-      withCluster({}, async (stage) => {
-        await storeSnapshot(stage);
-        const clusterID = await loseTwoMembers(stage);
-        const [survivor] = podUIDs(stage);
-        rejectPods(stage, (pod) => (refused(pod) ? 'denied by policy' : undefined));
-        stage.edit({ recovery: { ...from, clusterID, acceptDataLoss: true } });
-        await stalled(stage, 'RecoveryRefused', /has not stopped any member.*denied by policy/);
-        assert.ok(podUIDs(stage).includes(survivor ?? ''));
-        stage.store.admitBy(undefined);
-        await recovers(stage, clusterID);
+      withCluster({}, async (harness) => {
+        await storeSnapshot(harness);
+        const clusterID = await loseTwoMembers(harness);
+        const [survivor] = podUIDs(harness);
+        rejectPods(harness, (pod) => (refused(pod) ? 'denied by policy' : undefined));
+        harness.edit({ recovery: { ...from, clusterID, acceptDataLoss: true } });
+        await assertStalled(harness, 'RecoveryRefused', /has not stopped any member.*denied by policy/);
+        assert.ok(podUIDs(harness).includes(survivor ?? ''));
+        harness.store.setAdmission(undefined);
+        await assertRecovers(harness, clusterID);
       }),
     );
   }
 
   it(
     'runs under a ResourceQuota that requires a CPU limit on every container',
-    withCluster({ resources: { limits: { cpu: '1', memory: '1Gi' } } }, async (stage) => {
-      rejectPods(stage, ({ spec }) =>
+    withCluster({ resources: { limits: { cpu: '1', memory: '1Gi' } } }, async (harness) => {
+      rejectPods(harness, ({ spec }) =>
         [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].every(({ resources }) => resources?.limits?.cpu)
           ? undefined
           : 'failed quota: team: must specify limits.cpu',
       );
-      const clusterID = await loseTwoMembers(stage);
-      stage.edit({ recovery: { survivor: 'demo-0', clusterID, acceptDataLoss: true } });
-      await recovers(stage, clusterID);
+      const clusterID = await loseTwoMembers(harness);
+      harness.edit({ recovery: { survivor: 'demo-0', clusterID, acceptDataLoss: true } });
+      await assertRecovers(harness, clusterID);
     }),
   );
 });
 
 describe('a restore in place', () => {
-  const fails = async (stage: Stage, reason: string, message: RegExp): Promise<void> => {
-    const before = podUIDs(stage);
-    await storeSnapshot(stage);
-    stage.restore('back', 'etcd/nightly.db');
-    await stage.until(({ restores }) => restores[0]?.status?.phase === 'Failed', 'the restore has failed');
-    const [ready] = stage.restores[0]?.status?.conditions ?? [];
+  const assertRestoreFails = async (harness: Harness, reason: string, message: RegExp): Promise<void> => {
+    const before = podUIDs(harness);
+    await storeSnapshot(harness);
+    harness.restore('back', 'etcd/nightly.db');
+    await harness.until(({ restores }) => restores[0]?.status?.phase === 'Failed', 'the restore has failed');
+    const [ready] = harness.restores[0]?.status?.conditions ?? [];
     assert.equal(ready?.reason, reason);
     assert.match(ready?.message ?? '', message);
-    assert.deepEqual(podUIDs(stage), before);
-    await stage.settled();
+    assert.deepEqual(podUIDs(harness), before);
+    await harness.settled();
   };
 
   it(
     'fails without stopping the cluster if the restored member would be rejected',
-    withCluster({}, (stage) => {
-      rejectPods(stage, (pod) => (pod.metadata?.labels?.[LABELS.role] === SEED_ROLE ? undefined : 'denied by policy'));
-      return fails(stage, 'PodRefused', /could not start.*denied by policy/);
+    withCluster({}, (harness) => {
+      rejectPods(harness, (pod) =>
+        pod.metadata?.labels?.[LABELS.role] === SEED_ROLE ? undefined : 'denied by policy',
+      );
+      return assertRestoreFails(harness, 'PodRefused', /could not start.*denied by policy/);
     }),
   );
 
@@ -255,55 +274,55 @@ describe('a restore in place', () => {
 
   it(
     'gives the seed Pod the node affinity, and fails without stopping the cluster if the volume is elsewhere',
-    withCluster({ replicas: 1, affinity: { nodeAffinity } }, async (stage) => {
+    withCluster({ replicas: 1, affinity: { nodeAffinity } }, async (harness) => {
       const affinities: unknown[] = [];
-      rejectPods(stage, (pod) => void (pod.metadata?.name?.endsWith('-seed') && affinities.push(pod.spec?.affinity)));
-      await fails(stage, 'Unschedulable', /is on node node-1, which the node affinity/);
+      rejectPods(harness, (pod) => void (pod.metadata?.name?.endsWith('-seed') && affinities.push(pod.spec?.affinity)));
+      await assertRestoreFails(harness, 'Unschedulable', /is on node node-1, which the node affinity/);
       assert.deepEqual(affinities, [{ nodeAffinity }]);
     }),
   );
 });
 
 describe('kubectl etcd plan', () => {
-  const ask = (stage: Stage, edit: string) =>
+  const runPlan = (harness: Harness, edit: string) =>
     runAs(
-      stage,
+      harness,
       plan,
       { name: CLUSTER, rest: [edit] },
       {
-        asked: (args) => {
+        withInput: (args) => {
           const patch = JSON.parse(/ -p (\{.*\}) --dry-run/.exec(args)?.[1] ?? '');
-          return { said: JSON.stringify(merged(stage.etcdCluster, patch)), complaint: '' };
+          return { stdout: JSON.stringify(applyMergePatch(harness.etcdCluster, patch)), stderr: '' };
         },
       },
     );
 
   it(
     'predicts a rejected Pod and an impossible placement without creating anything',
-    withCluster({}, async (stage) => {
-      rejectPods(stage, limitRange);
-      const version = stage.store.version;
+    withCluster({}, async (harness) => {
+      rejectPods(harness, limitRange);
+      const version = harness.store.version;
       for (const [edit, cause] of [
         ['resources.limits.memory=2Gi', /PodRefused: demo-\d keeps running.*maximum memory/],
         ['nodeSelector.disk=ssd', /Unschedulable: demo-\d keeps running.*nodeSelector/],
       ] as const) {
-        const { code, said } = await ask(stage, edit);
-        assert.equal(code, 4, said);
-        assert.match(said, cause);
-        assert.doesNotMatch(said, /restarts with its existing data/);
+        const { code, output } = await runPlan(harness, edit);
+        assert.equal(code, 4, output);
+        assert.match(output, cause);
+        assert.doesNotMatch(output, /restarts with its existing data/);
       }
-      assert.equal((await ask(stage, 'resources.limits.memory=1Gi')).code, 0);
-      assert.equal(stage.store.version, version);
+      assert.equal((await runPlan(harness, 'resources.limits.memory=1Gi')).code, 0);
+      assert.equal(harness.store.version, version);
     }),
   );
 
   it(
     'reports that it cannot check admission for a user who is not allowed to create Pods',
-    withCluster({}, async (stage) => {
-      rejectPods(stage, () => 'User "tenant" cannot create resource "pods" in API group ""');
-      const { code, said } = await ask(stage, 'resources.limits.memory=2Gi');
+    withCluster({}, async (harness) => {
+      rejectPods(harness, () => 'User "tenant" cannot create resource "pods" in API group ""');
+      const { code, output } = await runPlan(harness, 'resources.limits.memory=2Gi');
       assert.equal(code, 0);
-      assert.match(said, /whether the namespace accepts the new Pods/);
+      assert.match(output, /whether the namespace accepts the new Pods/);
     }),
   );
 });

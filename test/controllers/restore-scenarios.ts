@@ -4,85 +4,85 @@ import type { EtcdRestoreStatus } from '../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
 import { REVISION_BUMP } from '../../runtime/core/restore/seeding.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { accepts, authOn, password } from './auth-scenarios.ts';
+import { accepts, authOn, setRootPassword } from './auth-scenarios.ts';
+import type { Harness } from './harness.ts';
 import type { Scenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
-import { both, bringCertificates } from './tls-secrets.ts';
+import { fullTls, putCertificates } from './tls-secrets.ts';
 
 const KEY = 'backups/last.db';
 
 /** Creates a cluster whose data has changed since its snapshot. */
 const changedSinceSnapshot =
   (spec: Record<string, unknown> = {}) =>
-  async (stage: Stage): Promise<void> => {
-    stage.apply(spec);
-    await stage.settled();
-    await stage.put('before', 'the snapshot');
-    stage.etcd.copyDisk(stage.kubelet.diskOf(stage.podOf(0).metadata.name), `pvc://backups/${KEY}`);
-    await stage.put('after', 'the snapshot');
-    await stage.put('before', 'overwritten');
+  async (harness: Harness): Promise<void> => {
+    harness.apply(spec);
+    await harness.settled();
+    await harness.put('before', 'the snapshot');
+    harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), `pvc://backups/${KEY}`);
+    await harness.put('after', 'the snapshot');
+    await harness.put('before', 'overwritten');
   };
 
-const statusOf = (stage: Stage, name = 'back'): EtcdRestoreStatus =>
-  stage.restores.find(({ metadata }) => metadata.name === name)?.status ?? {};
-const reasonOf = (stage: Stage, name?: string): string | undefined =>
-  statusOf(stage, name).conditions?.find(({ type }) => type === 'Ready')?.reason;
+const statusOf = (harness: Harness, name = 'back'): EtcdRestoreStatus =>
+  harness.restores.find(({ metadata }) => metadata.name === name)?.status ?? {};
+const reasonOf = (harness: Harness, name?: string): string | undefined =>
+  statusOf(harness, name).conditions?.find(({ type }) => type === 'Ready')?.reason;
 const reached =
   (phase: EtcdRestoreStatus['phase'], name?: string) =>
-  (stage: Stage): boolean =>
-    statusOf(stage, name).phase === phase;
+  (harness: Harness): boolean =>
+    statusOf(harness, name).phase === phase;
 
-const restored = async (stage: Stage): Promise<void> => {
-  assert.equal(await stage.read('before'), 'the snapshot');
-  assert.equal(await stage.read('after'), undefined);
+const assertRestored = async (harness: Harness): Promise<void> => {
+  assert.equal(await harness.read('before'), 'the snapshot');
+  assert.equal(await harness.read('after'), undefined);
 };
-const ownData = async (stage: Stage): Promise<void> => {
-  assert.equal(await stage.read('before'), 'overwritten');
-  assert.equal(await stage.read('after'), 'the snapshot');
-  const made = stage.volumes.filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.clusterID] === undefined);
-  assert.deepEqual(made, [], 'nothing created by the restore remains');
+const assertOriginalData = async (harness: Harness): Promise<void> => {
+  assert.equal(await harness.read('before'), 'overwritten');
+  assert.equal(await harness.read('after'), 'the snapshot');
+  const created = harness.volumes.filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.clusterID] === undefined);
+  assert.deepEqual(created, [], 'nothing created by the restore remains');
 };
-const volumesOf = (stage: Stage, clusterID: string | undefined): string[] =>
-  stage.volumes
+const volumesOf = (harness: Harness, clusterID: string | undefined): string[] =>
+  harness.volumes
     .filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.clusterID] === clusterID)
     .map(({ metadata }) => metadata.name)
     .toSorted();
 
 /** Starts a restore whose restored member will be unschedulable. */
-const beginRestoreWithoutNode = async (stage: Stage): Promise<void> => {
-  stage.kubelet.refuse(/-seed$/);
-  stage.restore('back', KEY);
-  await stage.until(({ quorum }) => quorum?.status?.restoring?.incarnation !== undefined, 'the restore has started');
-  const { target = '', incarnation = '' } = stage.quorum?.status?.restoring ?? {};
-  stage.kubelet.refuse(new RegExp(`^${incarnationName(target, incarnation)}$`));
+const beginRestoreWithoutNode = async (harness: Harness): Promise<void> => {
+  harness.kubelet.makeUnschedulable(/-seed$/);
+  harness.restore('back', KEY);
+  await harness.until(({ quorum }) => quorum?.status?.restoring?.incarnation !== undefined, 'the restore has started');
+  const { target = '', incarnation = '' } = harness.quorum?.status?.restoring ?? {};
+  harness.kubelet.makeUnschedulable(new RegExp(`^${incarnationName(target, incarnation)}$`));
 };
 
 const completes = (replicas: number): Scenario => ({
   name: `replaces the data of ${replicas === 1 ? 'a single member' : `${replicas} members`} with a snapshot, and keeps the old volumes until the EtcdRestore is deleted`,
-  before: changedSinceSnapshot({ replicas }),
-  play: async (stage) => {
-    const clusterID = stage.quorum?.status?.clusterID;
-    const old = volumesOf(stage, clusterID);
-    stage.restore('back', KEY);
-    await stage.until(reached('Complete'), 'the restore is complete');
-    await stage.settled();
-    const { before, after, verified, lost } = statusOf(stage);
+  setup: changedSinceSnapshot({ replicas }),
+  run: async (harness) => {
+    const clusterID = harness.quorum?.status?.clusterID;
+    const old = volumesOf(harness, clusterID);
+    harness.restore('back', KEY);
+    await harness.until(reached('Complete'), 'the restore is complete');
+    await harness.settled();
+    const { before, after, verified, lost } = statusOf(harness);
     assert.equal(before?.clusterID, clusterID);
     assert.deepEqual(before?.volumes, old);
-    assert.equal(after?.clusterID, stage.quorum?.status?.clusterID);
+    assert.equal(after?.clusterID, harness.quorum?.status?.clusterID);
     assert.notEqual(after?.clusterID, clusterID);
     assert.equal(verified?.keys, '1');
     assert.ok(BigInt(before?.revision ?? '0') > BigInt(verified?.revision ?? '0'), JSON.stringify(before));
     assert.ok(BigInt(after?.revision ?? '0') > BigInt(before?.revision ?? '0') + REVISION_BUMP - 1n);
     assert.match(lost ?? '', /all data of cluster|revisions \d+ to \d+/);
-    stage.remove(resources.etcdrestores, 'back');
-    await stage.until((now) => volumesOf(now, clusterID).length === 0, 'the old volumes are gone');
-    await stage.settled();
+    harness.remove(resources.etcdrestores, 'back');
+    await harness.until((now) => volumesOf(now, clusterID).length === 0, 'the old volumes are gone');
+    await harness.settled();
   },
-  ends: async (stage) => {
-    await restored(stage);
-    assert.equal(stage.volumes.length, replicas);
-    assert.equal((await stage.membership())?.members.length, replicas);
+  verify: async (harness) => {
+    await assertRestored(harness);
+    assert.equal(harness.volumes.length, replicas);
+    assert.equal((await harness.membership())?.members.length, replicas);
   },
 });
 
@@ -91,184 +91,191 @@ export const restoreScenarios: readonly Scenario[] = [
   completes(1),
   {
     name: 'replaces a member whose EtcdMember was deleted while its slot still has a volume with the old data',
-    before: changedSinceSnapshot({ replicas: 5 }),
-    play: async (stage) => {
-      const clusterID = stage.quorum?.status?.clusterID;
-      stage.restore('back', KEY);
-      await stage.until(reached('Complete'), 'the restore is complete');
-      await stage.settled();
-      stage.edit({ replicas: 3 });
-      await stage.until(({ members }) => members.length === 3, 'the EtcdMembers of the removed members are gone');
-      await stage.settled();
-      const kept = volumesOf(stage, clusterID);
-      const { uid } = stage.member(1).metadata;
-      stage.remove(resources.etcdmembers, stage.member(1).metadata.name);
-      await stage.until(
+    setup: changedSinceSnapshot({ replicas: 5 }),
+    run: async (harness) => {
+      const clusterID = harness.quorum?.status?.clusterID;
+      harness.restore('back', KEY);
+      await harness.until(reached('Complete'), 'the restore is complete');
+      await harness.settled();
+      harness.edit({ replicas: 3 });
+      await harness.until(({ members }) => members.length === 3, 'the EtcdMembers of the removed members are gone');
+      await harness.settled();
+      const kept = volumesOf(harness, clusterID);
+      const { uid } = harness.member(1).metadata;
+      harness.remove(resources.etcdmembers, harness.member(1).metadata.name);
+      await harness.until(
         ({ members }) => members.every(({ metadata }) => metadata.uid !== uid),
         'the EtcdMember is recreated',
       );
-      await stage.settled();
+      await harness.settled();
       assert.equal(kept.length, 5);
-      assert.deepEqual(volumesOf(stage, clusterID), kept, 'the old volumes are kept as long as the EtcdRestore exists');
-      stage.remove(resources.etcdrestores, 'back');
-      await stage.until((now) => volumesOf(now, clusterID).length === 0, 'the old volumes are gone');
+      assert.deepEqual(
+        volumesOf(harness, clusterID),
+        kept,
+        'the old volumes are kept as long as the EtcdRestore exists',
+      );
+      harness.remove(resources.etcdrestores, 'back');
+      await harness.until((now) => volumesOf(now, clusterID).length === 0, 'the old volumes are gone');
     },
-    ends: restored,
-    immortal: true,
+    verify: assertRestored,
+    skipCrashes: true,
   },
   {
     name: 'restores a snapshot that has the previous root password, and sets the password from the Secret',
-    before: async (stage) => {
-      bringCertificates(stage);
-      password(stage, 'first');
-      await changedSinceSnapshot({ tls: both, ...authOn })(stage);
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
-      password(stage, 'second');
-      await stage.until(
+    setup: async (harness) => {
+      putCertificates(harness);
+      setRootPassword(harness, 'first');
+      await changedSinceSnapshot({ tls: fullTls, ...authOn })(harness);
+      await harness.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
+      setRootPassword(harness, 'second');
+      await harness.until(
         async (one) => (await accepts(one, 'second')).join() === 'true',
         'the root password is rotated',
       );
-      await stage.settled();
+      await harness.settled();
     },
-    play: async (stage) => {
-      stage.restore('back', KEY);
-      await stage.until(reached('Complete'), 'the restore is complete');
-      await stage.settled();
+    run: async (harness) => {
+      harness.restore('back', KEY);
+      await harness.until(reached('Complete'), 'the restore is complete');
+      await harness.settled();
     },
-    ends: async (stage) => {
-      await restored(stage);
-      assert.deepEqual(await accepts(stage, 'second', 'first', undefined), [true, false, false]);
+    verify: async (harness) => {
+      await assertRestored(harness);
+      assert.deepEqual(await accepts(harness, 'second', 'first', undefined), [true, false, false]);
     },
-    immortal: true,
+    skipCrashes: true,
   },
   {
     name: 'keeps serving the old data if the snapshot is damaged',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      stage.kubelet.spoil(`pvc://backups/${KEY}`, 'SnapshotDamaged: its SHA-256 is 00, but its manifest has 01');
-      const pods = stage.pods.map(({ metadata }) => metadata.uid);
-      stage.restore('back', KEY);
-      await stage.until(reached('Failed'), 'the restore has failed');
-      await stage.settled();
-      assert.equal(reasonOf(stage), 'SnapshotDamaged');
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      harness.kubelet.failFetch(`pvc://backups/${KEY}`, 'SnapshotDamaged: its SHA-256 is 00, but its manifest has 01');
+      const pods = harness.pods.map(({ metadata }) => metadata.uid);
+      harness.restore('back', KEY);
+      await harness.until(reached('Failed'), 'the restore has failed');
+      await harness.settled();
+      assert.equal(reasonOf(harness), 'SnapshotDamaged');
       assert.deepEqual(
-        stage.pods.map(({ metadata }) => metadata.uid),
+        harness.pods.map(({ metadata }) => metadata.uid),
         pods,
         'no Pod was touched',
       );
-      assert.equal(stage.steps.get('CloseToClients'), undefined, 'all members stayed open to clients');
+      assert.equal(harness.steps.get('CloseToClients'), undefined, 'all members stayed open to clients');
     },
-    ends: ownData,
+    verify: assertOriginalData,
   },
   {
     name: 'rolls back to the old data if the restored member never becomes ready',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      await beginRestoreWithoutNode(stage);
-      await stage.until(reached('Failed'), 'the restore has failed');
-      await stage.settled();
-      assert.equal(reasonOf(stage), 'RestoreFailed');
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      await beginRestoreWithoutNode(harness);
+      await harness.until(reached('Failed'), 'the restore has failed');
+      await harness.settled();
+      assert.equal(reasonOf(harness), 'RestoreFailed');
     },
-    ends: ownData,
+    verify: assertOriginalData,
     // This scenario covers five minutes in small steps, and the next one performs the same writes.
-    immortal: true,
+    skipCrashes: true,
   },
   {
     name: 'rolls back to the old data if the EtcdRestore is deleted while the restored member is starting',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      await beginRestoreWithoutNode(stage);
-      await stage.until(
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      await beginRestoreWithoutNode(harness);
+      await harness.until(
         ({ quorum }) => quorum?.status?.operation?.step === 'starting',
         'the restored member is starting',
       );
-      stage.remove(resources.etcdrestores, 'back');
-      await stage.settled();
-      assert.equal(stage.quorum?.status?.pastRestores?.at(-1)?.reason, 'RestoreGivenUp');
+      harness.remove(resources.etcdrestores, 'back');
+      await harness.settled();
+      assert.equal(harness.quorum?.status?.pastRestores?.at(-1)?.reason, 'RestoreGivenUp');
     },
-    ends: ownData,
+    verify: assertOriginalData,
   },
   {
     name: 'deletes the new Pod and volume if the EtcdRestore is deleted while the snapshot is being verified',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      stage.kubelet.refuse(/-seed$/);
-      stage.restore('back', KEY);
-      await stage.until(reached('Verifying'), 'the snapshot is being verified');
-      await stage.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
-      await stage.until(
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      harness.kubelet.makeUnschedulable(/-seed$/);
+      harness.restore('back', KEY);
+      await harness.until(reached('Verifying'), 'the snapshot is being verified');
+      await harness.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
+      await harness.until(
         (now) => statusOf(now).conditions?.[0]?.message?.includes('nodes are available') === true,
         'the EtcdRestore reports that the seed Pod is unschedulable',
       );
-      stage.remove(resources.etcdrestores, 'back');
-      await stage.settled();
-      await stage.until(({ volumes }) => volumes.length === 3, 'the new volume is gone');
-      assert.equal(stage.steps.get('CloseToClients'), undefined, 'all members stayed open to clients');
+      harness.remove(resources.etcdrestores, 'back');
+      await harness.settled();
+      await harness.until(({ volumes }) => volumes.length === 3, 'the new volume is gone');
+      assert.equal(harness.steps.get('CloseToClients'), undefined, 'all members stayed open to clients');
     },
-    ends: ownData,
+    verify: assertOriginalData,
   },
   {
     name: 'replaces a member that loses its volume while a snapshot is being verified, and then restores the snapshot',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      stage.kubelet.refuse(/-seed$/);
-      stage.restore('back', KEY);
-      await stage.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
-      const lost = stage.podOf(2).metadata.name;
-      stage.remove(resources.pods, lost);
-      stage.remove(resources.persistentvolumeclaims, lost);
-      await stage.until(async () => {
-        const found = await stage.membership();
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      harness.kubelet.makeUnschedulable(/-seed$/);
+      harness.restore('back', KEY);
+      await harness.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
+      const lost = harness.podOf(2).metadata.name;
+      harness.remove(resources.pods, lost);
+      harness.remove(resources.persistentvolumeclaims, lost);
+      await harness.until(async () => {
+        const found = await harness.membership();
         return found?.members.length === 3 && found.members.every(({ name }) => name !== lost && name !== '');
       }, 'the member is replaced while verification is still in progress');
-      assert.equal(statusOf(stage).phase, 'Verifying');
-      stage.kubelet.refuse(undefined);
-      await stage.until(reached('Complete'), 'the restore is complete');
-      await stage.settled();
+      assert.equal(statusOf(harness).phase, 'Verifying');
+      harness.kubelet.makeUnschedulable(undefined);
+      await harness.until(reached('Complete'), 'the restore is complete');
+      await harness.settled();
     },
-    ends: restored,
-    immortal: true,
+    verify: assertRestored,
+    skipCrashes: true,
   },
   {
     name: 'does not restore a second time when the same EtcdRestore is reapplied',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      const clusterID = stage.quorum?.status?.clusterID ?? '';
-      stage.restore('back', KEY);
-      await stage.until(reached('Complete'), 'the restore is complete');
-      await stage.put('since', 'the restore');
-      stage.remove(resources.etcdrestores, 'back');
-      await stage.settled();
-      stage.restore('back', KEY, clusterID);
-      await stage.until(reached('Failed'), 'the reapplied restore is rejected');
-      assert.equal(reasonOf(stage), 'RestoreRefused');
-      await stage.settled();
-      assert.equal(await stage.read('since'), 'the restore');
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      const clusterID = harness.quorum?.status?.clusterID ?? '';
+      harness.restore('back', KEY);
+      await harness.until(reached('Complete'), 'the restore is complete');
+      await harness.put('since', 'the restore');
+      harness.remove(resources.etcdrestores, 'back');
+      await harness.settled();
+      harness.restore('back', KEY, clusterID);
+      await harness.until(reached('Failed'), 'the reapplied restore is rejected');
+      assert.equal(reasonOf(harness), 'RestoreRefused');
+      await harness.settled();
+      assert.equal(await harness.read('since'), 'the restore');
     },
-    ends: restored,
-    immortal: true,
+    verify: assertRestored,
+    skipCrashes: true,
   },
   {
     name: 'runs one restore at a time, waits while the cluster is paused, and rejects a restore for a stale cluster ID',
-    before: changedSinceSnapshot(),
-    play: async (stage) => {
-      stage.edit({ replicas: 0 });
-      await stage.until(({ pods }) => pods.length === 0, 'the cluster is paused');
-      stage.restore('back', KEY);
-      await stage.until((now) => reasonOf(now) === 'ClusterPaused', 'the restore reports that it is waiting');
-      stage.kubelet.refuse(/-seed$/);
-      stage.edit({ replicas: 3 });
-      await stage.until(reached('Verifying'), 'the restore proceeds');
-      await stage.pass(1_000);
-      stage.restore('other', KEY);
-      await stage.until((now) => reasonOf(now, 'other') === 'RestoreWaiting', 'the second restore is waiting');
-      stage.kubelet.refuse(undefined);
-      await stage.until(reached('Complete'), 'the first restore is complete');
-      await stage.until(reached('Failed', 'other'), 'the second restore fails because its cluster ID no longer exists');
-      assert.equal(reasonOf(stage, 'other'), 'RestoreRefused');
-      await stage.settled();
+    setup: changedSinceSnapshot(),
+    run: async (harness) => {
+      harness.edit({ replicas: 0 });
+      await harness.until(({ pods }) => pods.length === 0, 'the cluster is paused');
+      harness.restore('back', KEY);
+      await harness.until((now) => reasonOf(now) === 'ClusterPaused', 'the restore reports that it is waiting');
+      harness.kubelet.makeUnschedulable(/-seed$/);
+      harness.edit({ replicas: 3 });
+      await harness.until(reached('Verifying'), 'the restore proceeds');
+      await harness.advance(1_000);
+      harness.restore('other', KEY);
+      await harness.until((now) => reasonOf(now, 'other') === 'RestoreWaiting', 'the second restore is waiting');
+      harness.kubelet.makeUnschedulable(undefined);
+      await harness.until(reached('Complete'), 'the first restore is complete');
+      await harness.until(
+        reached('Failed', 'other'),
+        'the second restore fails because its cluster ID no longer exists',
+      );
+      assert.equal(reasonOf(harness, 'other'), 'RestoreRefused');
+      await harness.settled();
     },
-    ends: restored,
-    immortal: true,
+    verify: assertRestored,
+    skipCrashes: true,
   },
 ];

@@ -1,5 +1,5 @@
 import { describe } from 'node:test';
-import { testApart } from '../apart.ts';
+import { testInWorker } from '../in-worker.ts';
 
 describe('the controller, even if it crashes at any write,', () =>
-  testApart(new URL('run-scenarios.ts', import.meta.url), 1, 2));
+  testInWorker(new URL('run-scenarios.ts', import.meta.url), 1, 2));

@@ -2,35 +2,35 @@
 import assert from 'node:assert/strict';
 import { LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { canaryLives } from './canary.ts';
-import { assertGone } from './ending.ts';
+import { assertCanary } from './canary.ts';
+import { assertGone } from './final-state.ts';
+import { CLUSTER, type Harness, NAMESPACE } from './harness.ts';
 import type { Scenario } from './scenario.ts';
-import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 
 const SERVICE = 'mydb';
 
 /** Starts three members behind a Service, and waits until the controller asks for confirmation. */
-const found = async (stage: Stage): Promise<void> => {
-  const members = stage.etcd.bootstrap(3);
+const setUpExistingCluster = async (harness: Harness): Promise<void> => {
+  const members = harness.etcd.bootstrap(3);
   const [first] = members;
   assert.ok(first);
-  await stage.etcd.clients.dial({ url: first.clientURL }).put('canary', Buffer.from('alive'));
-  stage.outside(members.map(({ clientURL }) => clientURL));
-  stage.store.put(resources.endpointslices, {
+  await harness.etcd.clients.dial({ url: first.clientURL }).put('canary', Buffer.from('alive'));
+  harness.addExternalMembers(members.map(({ clientURL }) => clientURL));
+  harness.store.put(resources.endpointslices, {
     metadata: { name: `${SERVICE}-x`, namespace: NAMESPACE, labels: { 'kubernetes.io/service-name': SERVICE } },
     addressType: 'IPv4',
     endpoints: members.map(({ name }) => ({ addresses: [name] })),
   });
-  stage.apply({ takeover: { service: SERVICE } });
-  await stage.until(asksForConsent, 'the controller asks for confirmation');
+  harness.apply({ takeover: { service: SERVICE } });
+  await harness.until(awaitsConfirmation, 'the controller asks for confirmation');
 };
 
-const asksForConsent = ({ quorum }: Stage): boolean =>
+const awaitsConfirmation = ({ quorum }: Harness): boolean =>
   quorum?.status?.conditions?.some(({ reason }) => reason === 'TakeoverConsent') === true;
 
-const consent = async (stage: Stage, more: Record<string, unknown> = {}): Promise<void> => {
-  const { clusterId } = await stage.etcd.clients.dial({ url: 'http://m0:2379' }).status();
-  stage.edit({ takeover: { service: SERVICE, clusterID: clusterId, ...more } });
+const confirmTakeover = async (harness: Harness, more: Record<string, unknown> = {}): Promise<void> => {
+  const { clusterId } = await harness.etcd.clients.dial({ url: 'http://m0:2379' }).status();
+  harness.edit({ takeover: { service: SERVICE, clusterID: clusterId, ...more } });
 };
 
 const OLD = ['m0', 'm1', 'm2'];
@@ -38,9 +38,9 @@ const OLD = ['m0', 'm1', 'm2'];
 /**
  * Gives the old members Pods like those of cozystack/etcd-operator, whose labels match this operator's client Service.
  */
-const inPods = (stage: Stage): void => {
+const createOldPods = (harness: Harness): void => {
   for (const name of OLD) {
-    stage.store.put(resources.pods, {
+    harness.store.put(resources.pods, {
       metadata: { name, namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER, [LABELS.role]: ROLE_VOTER } },
       // The fake kubelets ignore this node, because the scenario has started etcd itself.
       spec: { nodeName: 'another', containers: [] },
@@ -49,115 +49,115 @@ const inPods = (stage: Stage): void => {
   }
 };
 
-const rolesOfOld = (stage: Stage): string[] =>
-  stage.pods
+const oldMemberRoles = (harness: Harness): string[] =>
+  harness.pods
     .filter(({ metadata }) => OLD.includes(metadata.name))
     .map(({ metadata }) => metadata.labels?.[LABELS.role] ?? '');
 
-const leadTo = (stage: Stage, names: readonly string[]): void =>
-  stage.change(resources.endpointslices, `${SERVICE}-x`, (slice) => {
+const pointServiceAt = (harness: Harness, names: readonly string[]): void =>
+  harness.change(resources.endpointslices, `${SERVICE}-x`, (slice) => {
     slice.endpoints = names.map((name) => ({ addresses: [name] }));
   });
 
 export const takeoverScenarios: readonly Scenario[] = [
   {
     name: 'takes over an existing cluster: new members join, then the old ones leave',
-    before: found,
-    play: async (stage) => {
-      await consent(stage);
-      await stage.settled();
+    setup: setUpExistingCluster,
+    run: async (harness) => {
+      await confirmTakeover(harness);
+      await harness.settled();
     },
-    ends: async (stage) => {
-      await canaryLives(stage);
-      const { members = [] } = (await stage.membership()) ?? {};
+    verify: async (harness) => {
+      await assertCanary(harness);
+      const { members = [] } = (await harness.membership()) ?? {};
       assert.deepEqual(
         members.map(({ name }) => name).toSorted(),
-        stage.pods.map(({ metadata }) => metadata.name).toSorted(),
+        harness.pods.map(({ metadata }) => metadata.name).toSorted(),
       );
-      assert.ok(stage.pods.every(({ metadata }) => metadata.labels?.[LABELS.member] !== undefined));
+      assert.ok(harness.pods.every(({ metadata }) => metadata.labels?.[LABELS.member] !== undefined));
     },
   },
   {
     name: 'drains clients from each cozystack/etcd-operator member before removing it, and sends them back if it stays',
-    before: async (stage) => {
-      await found(stage);
-      inPods(stage);
+    setup: async (harness) => {
+      await setUpExistingCluster(harness);
+      createOldPods(harness);
     },
-    play: async (stage) => {
-      await consent(stage);
-      await stage.until((now) => rolesOfOld(now).includes(ROLE_LEAVING), 'an old member is about to leave');
-      assert.equal((await stage.membership())?.members.length, 6, 'the old member has not been removed yet');
-      stage.edit({ takeover: { clusterID: null } });
-      await stage.until(
-        (now) => asksForConsent(now) && rolesOfOld(now).every((role) => role === ROLE_VOTER),
+    run: async (harness) => {
+      await confirmTakeover(harness);
+      await harness.until((now) => oldMemberRoles(now).includes(ROLE_LEAVING), 'an old member is about to leave');
+      assert.equal((await harness.membership())?.members.length, 6, 'the old member has not been removed yet');
+      harness.edit({ takeover: { clusterID: null } });
+      await harness.until(
+        (now) => awaitsConfirmation(now) && oldMemberRoles(now).every((role) => role === ROLE_VOTER),
         'all old members receive clients again',
       );
-      await consent(stage);
-      await stage.settled();
+      await confirmTakeover(harness);
+      await harness.settled();
     },
-    ends: async (stage) => {
-      assert.deepEqual(rolesOfOld(stage), [ROLE_LEAVING, ROLE_LEAVING, ROLE_LEAVING]);
-      assert.equal((await stage.membership())?.members.length, 3);
+    verify: async (harness) => {
+      assert.deepEqual(oldMemberRoles(harness), [ROLE_LEAVING, ROLE_LEAVING, ROLE_LEAVING]);
+      assert.equal((await harness.membership())?.members.length, 3);
     },
   },
   {
     name: 'completes a takeover whose EtcdQuorum was deleted, even if the Service pointed at another cluster in the meantime',
-    before: found,
-    play: async (stage) => {
-      await consent(stage, { keepOldMembers: true });
-      await stage.settled();
-      stage.etcd.bootstrap(1, undefined, 'another');
-      leadTo(stage, ['another0']);
-      stage.remove(resources.etcdquorums, CLUSTER);
-      await stage.settled();
-      assert.equal(stage.quorum?.status?.phase, 'Running');
-      leadTo(stage, ['m0', 'm1', 'm2']);
-      stage.edit({ takeover: { keepOldMembers: null } });
-      await stage.settled();
+    setup: setUpExistingCluster,
+    run: async (harness) => {
+      await confirmTakeover(harness, { keepOldMembers: true });
+      await harness.settled();
+      harness.etcd.bootstrap(1, undefined, 'another');
+      pointServiceAt(harness, ['another0']);
+      harness.remove(resources.etcdquorums, CLUSTER);
+      await harness.settled();
+      assert.equal(harness.quorum?.status?.phase, 'Running');
+      pointServiceAt(harness, ['m0', 'm1', 'm2']);
+      harness.edit({ takeover: { keepOldMembers: null } });
+      await harness.settled();
     },
-    ends: async (stage) => {
-      await canaryLives(stage);
-      assert.equal((await stage.membership())?.members.length, stage.pods.length);
+    verify: async (harness) => {
+      await assertCanary(harness);
+      assert.equal((await harness.membership())?.members.length, harness.pods.length);
     },
   },
   {
     name: 'leaves no Pod or volume behind when confirmation is withdrawn while the first new member is a learner',
-    before: found,
-    play: async (stage) => {
-      stage.etcd.holdLearners(true);
-      await consent(stage);
-      await stage.until(({ pods }) => pods.length === 1, 'the learner has a Pod');
-      stage.edit({ takeover: { clusterID: null } });
-      await stage.until(asksForConsent, 'the old members keep running as before');
-      await stage.until(
+    setup: setUpExistingCluster,
+    run: async (harness) => {
+      harness.etcd.holdLearners(true);
+      await confirmTakeover(harness);
+      await harness.until(({ pods }) => pods.length === 1, 'the learner has a Pod');
+      harness.edit({ takeover: { clusterID: null } });
+      await harness.until(awaitsConfirmation, 'the old members keep running as before');
+      await harness.until(
         ({ pods, volumes }) => pods.length + volumes.length === 0,
         "the learner's Pod and volume are gone",
       );
-      stage.etcd.holdLearners(false);
-      await consent(stage);
-      await stage.settled();
+      harness.etcd.holdLearners(false);
+      await confirmTakeover(harness);
+      await harness.settled();
     },
-    ends: async (stage) => assert.equal((await stage.membership())?.members.length, 3),
+    verify: async (harness) => assert.equal((await harness.membership())?.members.length, 3),
   },
   {
     name: 'hands the cluster back to its old members when confirmation is withdrawn in time, and lets the EtcdCluster be deleted',
-    before: found,
-    play: async (stage) => {
-      await consent(stage, { keepOldMembers: true });
-      await stage.settled();
-      stage.edit({ takeover: { clusterID: null, keepOldMembers: null } });
-      await stage.until((now) => asksForConsent(now) && now.pods.length === 0, 'the new members have left');
-      stage.remove(resources.etcdclusters, CLUSTER);
-      await stage.until(
+    setup: setUpExistingCluster,
+    run: async (harness) => {
+      await confirmTakeover(harness, { keepOldMembers: true });
+      await harness.settled();
+      harness.edit({ takeover: { clusterID: null, keepOldMembers: null } });
+      await harness.until((now) => awaitsConfirmation(now) && now.pods.length === 0, 'the new members have left');
+      harness.remove(resources.etcdclusters, CLUSTER);
+      await harness.until(
         ({ etcdCluster, members }) => etcdCluster === undefined && members.length === 0,
         'the EtcdCluster is gone',
       );
     },
-    ends: async (stage) => {
-      const client = stage.etcd.clients.dial({ url: 'http://m0:2379' });
+    verify: async (harness) => {
+      const client = harness.etcd.clients.dial({ url: 'http://m0:2379' });
       const { members } = await client.memberList({ linearizable: true });
       assert.deepEqual(members.map(({ name }) => name).toSorted(), ['m0', 'm1', 'm2']);
-      assertGone(stage, 0);
+      assertGone(harness, 0);
     },
   },
 ];

@@ -2,61 +2,61 @@
 import assert from 'node:assert/strict';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { authority, clientIdentity, peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
-import { bootstrapped as canaryFormed, canaryLives } from './canary.ts';
+import { clientIdentity, createCa, peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
+import { assertCanary, bootstrapped as bootstrappedPlaintext } from './canary.ts';
+import { CLUSTER, type Harness, NAMESPACE } from './harness.ts';
 import type { Scenario } from './scenario.ts';
-import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 import {
   bootstrappedWithTls as bootstrappedCluster,
-  both,
-  bring,
-  bringCertificates,
   ca,
+  clusterIdentity,
   DAY,
-  lasting,
-  of,
+  fullTls,
+  longValidity,
   operator,
   peer,
   peerCA,
+  putCertificates,
+  putTlsSecret,
   server,
 } from './tls-secrets.ts';
 
-export const condition = (stage: Stage, type: string) =>
-  stage.quorum?.status?.conditions?.find((one) => one.type === type);
+export const condition = (harness: Harness, type: string) =>
+  harness.quorum?.status?.conditions?.find((one) => one.type === type);
 
 /**
  * Whether both conditions report the reason. `until` only checks this when no reconcile is due, so only a new event can
  * end the wait.
  */
-const waitsFor = (reason: string) => (stage: Stage) =>
-  condition(stage, 'CertificatesValid')?.reason === reason && condition(stage, 'Ready')?.reason === reason;
+const waitsFor = (reason: string) => (harness: Harness) =>
+  condition(harness, 'CertificatesValid')?.reason === reason && condition(harness, 'Ready')?.reason === reason;
 
 export const tlsScenarios: readonly Scenario[] = [
   {
     name: 'creates no Pod while a TLS Secret is missing, and bootstraps as soon as the last one exists',
-    play: async (stage) => {
-      stage.apply({ replicas: 3, tls: both });
-      await stage.until(waitsFor('SecretMissing'), 'the missing Secret is reported');
-      assert.equal(stage.pods.length, 0);
-      bring(stage, 'server', server);
-      bring(stage, 'operator', operator);
-      await stage.pass(5_000);
-      assert.equal(stage.pods.length, 0);
-      bring(stage, 'peer', peer, peerCA.certificate);
-      const before = stage.clock.elapsed();
-      await stage.until(({ pods }) => pods.length === 3, 'the Pods are created');
+    run: async (harness) => {
+      harness.apply({ replicas: 3, tls: fullTls });
+      await harness.until(waitsFor('SecretMissing'), 'the missing Secret is reported');
+      assert.equal(harness.pods.length, 0);
+      putTlsSecret(harness, 'server', server);
+      putTlsSecret(harness, 'operator', operator);
+      await harness.advance(5_000);
+      assert.equal(harness.pods.length, 0);
+      putTlsSecret(harness, 'peer', peer, peerCA.certificate);
+      const before = harness.clock.elapsed();
+      await harness.until(({ pods }) => pods.length === 3, 'the Pods are created');
       // The reaction is only immediate if the controller has not crashed.
       assert.ok(
-        stage.lives > 1 || stage.clock.elapsed() - before < 1_000,
+        harness.starts > 1 || harness.clock.elapsed() - before < 1_000,
         'the new Secret triggers a reconcile immediately',
       );
-      await stage.settled();
+      await harness.settled();
     },
-    ends: async (stage) => {
-      assert.equal(condition(stage, 'CertificatesValid')?.status, 'True');
-      assert.match(stage.quorum?.status?.certificatesExpireAt ?? '', /^2034-/);
-      assert.match(stage.quorum?.status?.clientCA ?? '', /BEGIN CERTIFICATE/);
-      const list = await stage.membership();
+    verify: async (harness) => {
+      assert.equal(condition(harness, 'CertificatesValid')?.status, 'True');
+      assert.match(harness.quorum?.status?.certificatesExpireAt ?? '', /^2034-/);
+      assert.match(harness.quorum?.status?.clientCA ?? '', /BEGIN CERTIFICATE/);
+      const list = await harness.membership();
       for (const { peerURLs, clientURLs } of list?.members ?? []) {
         assert.match([...peerURLs, ...clientURLs].join(), /^https:.*,https:/);
       }
@@ -64,109 +64,114 @@ export const tlsScenarios: readonly Scenario[] = [
   },
   {
     name: 'starts no Pod with a certificate that lacks required SANs, reports them, and continues with a valid certificate',
-    play: async (stage) => {
-      bring(stage, 'server', serverIdentity(ca, { ...of, cluster: 'other' }, lasting));
-      bring(stage, 'operator', operator);
-      bring(stage, 'peer', peer, peerCA.certificate);
-      stage.apply({ replicas: 1, tls: both });
-      await stage.until(waitsFor('SanMissing'), 'the missing SANs are reported');
-      assert.match(condition(stage, 'CertificatesValid')?.message ?? '', /Secret server.*\*\.demo\.team-a\.svc/);
-      assert.equal(stage.pods.length, 0);
-      bring(stage, 'server', server);
-      await stage.settled();
+    run: async (harness) => {
+      putTlsSecret(harness, 'server', serverIdentity(ca, { ...clusterIdentity, cluster: 'other' }, longValidity));
+      putTlsSecret(harness, 'operator', operator);
+      putTlsSecret(harness, 'peer', peer, peerCA.certificate);
+      harness.apply({ replicas: 1, tls: fullTls });
+      await harness.until(waitsFor('SanMissing'), 'the missing SANs are reported');
+      assert.match(condition(harness, 'CertificatesValid')?.message ?? '', /Secret server.*\*\.demo\.team-a\.svc/);
+      assert.equal(harness.pods.length, 0);
+      putTlsSecret(harness, 'server', server);
+      await harness.settled();
     },
   },
   {
     name: 'adds and replaces a member of a cluster with TLS',
-    before: bootstrappedCluster,
-    play: async (stage) => {
-      stage.edit({ replicas: 4 });
-      await stage.settled();
-      stage.remove(resources.etcdmembers, `${CLUSTER}-1`);
-      await stage.settled();
+    setup: bootstrappedCluster,
+    run: async (harness) => {
+      harness.edit({ replicas: 4 });
+      await harness.settled();
+      harness.remove(resources.etcdmembers, `${CLUSTER}-1`);
+      await harness.settled();
     },
-    ends: async (stage) => {
-      assert.equal(await stage.read('canary'), 'alive');
-      for (const { peerURLs } of (await stage.membership())?.members ?? []) assert.match(peerURLs.join(), /^https:/);
+    verify: async (harness) => {
+      assert.equal(await harness.read('canary'), 'alive');
+      for (const { peerURLs } of (await harness.membership())?.members ?? []) assert.match(peerURLs.join(), /^https:/);
     },
   },
   {
     name: 'reports a deleted TLS Secret, and keeps starting members with the certificate in use',
-    before: bootstrappedCluster,
-    play: async (stage) => {
-      stage.store.delete({ resource: resources.secrets, namespace: NAMESPACE, name: 'peer' });
-      const pod = stage.podOf(1).metadata.name;
-      await stage.until(
+    setup: bootstrappedCluster,
+    run: async (harness) => {
+      harness.store.delete({ resource: resources.secrets, namespace: NAMESPACE, name: 'peer' });
+      const pod = harness.podOf(1).metadata.name;
+      await harness.until(
         (s) => condition(s, 'CertificatesValid')?.reason === 'SecretMissing',
         'the missing Secret is reported',
       );
-      stage.remove(resources.pods, pod);
-      await stage.settled();
-      assert.equal(condition(stage, 'CertificatesValid')?.reason, 'SecretMissing');
-      bring(stage, 'peer', peer, peerCA.certificate);
-      await stage.until(
+      harness.remove(resources.pods, pod);
+      await harness.settled();
+      assert.equal(condition(harness, 'CertificatesValid')?.reason, 'SecretMissing');
+      putTlsSecret(harness, 'peer', peer, peerCA.certificate);
+      await harness.until(
         (s) => condition(s, 'CertificatesValid')?.reason === 'CertificatesValid',
         'the certificates are valid again',
       );
-      await stage.settled();
+      await harness.settled();
     },
-    ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
+    verify: async (harness) => assert.equal(await harness.read('canary'), 'alive'),
   },
   {
     name: 'does not report an expired certificate as quorum loss',
-    before: async (stage) => {
-      await bootstrappedCluster(stage);
-      const tenMinutesOn = stage.clock.now() + 600_000 - Date.now();
-      bring(stage, 'server', serverIdentity(ca, of, { notAfter: tenMinutesOn }));
-      await stage.settled();
+    setup: async (harness) => {
+      await bootstrappedCluster(harness);
+      const tenMinutesOn = harness.clock.now() + 600_000 - Date.now();
+      putTlsSecret(harness, 'server', serverIdentity(ca, clusterIdentity, { notAfter: tenMinutesOn }));
+      await harness.settled();
     },
-    play: async (stage) => {
-      await stage.pass(660_000);
-      for (const { metadata } of stage.pods) {
-        stage.etcd.failNext({
+    run: async (harness) => {
+      await harness.advance(660_000);
+      for (const { metadata } of harness.pods) {
+        harness.etcd.failNext({
           operation: 'status',
           reason: 'TlsRefused',
-          url: stage.kubelet.clientURL(metadata.name),
+          url: harness.kubelet.clientURL(metadata.name),
         });
       }
-      await stage.until(
+      await harness.until(
         (s) => condition(s, 'CertificatesValid')?.reason === 'CertificateExpired',
         'the expiry is reported',
       );
-      await stage.pass(60_000);
-      assert.notEqual(stage.quorum?.status?.phase, 'QuorumLost');
-      assert.equal(condition(stage, 'Stalled')?.reason, 'CertificateExpired');
-      bring(stage, 'server', server);
-      await stage.settled();
+      await harness.advance(60_000);
+      assert.notEqual(harness.quorum?.status?.phase, 'QuorumLost');
+      assert.equal(condition(harness, 'Stalled')?.reason, 'CertificateExpired');
+      putTlsSecret(harness, 'server', server);
+      await harness.settled();
     },
-    ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
+    verify: async (harness) => assert.equal(await harness.read('canary'), 'alive'),
   },
   {
     name: 'uses a renewed certificate without restarting a member',
-    before: bootstrappedCluster,
-    play: async (stage) => {
-      const uids = stage.pods.map(({ metadata }) => metadata.uid);
-      const before = stage.quorum?.status?.certificatesExpireAt;
-      bring(stage, 'server', serverIdentity(ca, of, { notAfter: 9 * 365 * DAY }));
-      bring(stage, 'operator', clientIdentity(ca, { notAfter: 9 * 365 * DAY }));
-      bring(stage, 'peer', peerIdentity(peerCA, of, { notAfter: 9 * 365 * DAY }), peerCA.certificate);
-      await stage.until((s) => s.quorum?.status?.certificatesExpireAt !== before, 'the new expiry time is reported');
-      await stage.settled();
+    setup: bootstrappedCluster,
+    run: async (harness) => {
+      const uids = harness.pods.map(({ metadata }) => metadata.uid);
+      const before = harness.quorum?.status?.certificatesExpireAt;
+      putTlsSecret(harness, 'server', serverIdentity(ca, clusterIdentity, { notAfter: 9 * 365 * DAY }));
+      putTlsSecret(harness, 'operator', clientIdentity(ca, { notAfter: 9 * 365 * DAY }));
+      putTlsSecret(
+        harness,
+        'peer',
+        peerIdentity(peerCA, clusterIdentity, { notAfter: 9 * 365 * DAY }),
+        peerCA.certificate,
+      );
+      await harness.until((s) => s.quorum?.status?.certificatesExpireAt !== before, 'the new expiry time is reported');
+      await harness.settled();
       assert.deepEqual(
-        stage.pods.map(({ metadata }) => metadata.uid),
+        harness.pods.map(({ metadata }) => metadata.uid),
         uids,
       );
     },
-    ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
+    verify: async (harness) => assert.equal(await harness.read('canary'), 'alive'),
   },
   {
     name: 'rotates the peer CA in two rollouts: one to trust both CAs, one to drop the old CA',
-    before: bootstrappedCluster,
-    play: async (stage) => {
-      const next = authority('peers-next');
-      const uids = (): string[] => stage.pods.map(({ metadata }) => metadata.uid).toSorted();
+    setup: bootstrappedCluster,
+    run: async (harness) => {
+      const next = createCa('peers-next');
+      const uids = (): string[] => harness.pods.map(({ metadata }) => metadata.uid).toSorted();
       const all = async (trust: readonly string[]): Promise<void> =>
-        stage.until(
+        harness.until(
           ({ pods, last }) =>
             last?.decision.step.do === 'Settled' &&
             pods.length === 3 &&
@@ -180,59 +185,64 @@ export const tlsScenarios: readonly Scenario[] = [
           `all members trust ${trust.join(', ')}`,
         );
       const first = uids();
-      bring(stage, 'peer', peer, peerCA.certificate + next.certificate);
+      putTlsSecret(harness, 'peer', peer, peerCA.certificate + next.certificate);
       await all(['peers', 'peers-next']);
       const second = uids();
       assert.ok(first.every((uid) => !second.includes(uid)));
-      bring(stage, 'peer', peerIdentity(next, of, lasting), peerCA.certificate + next.certificate);
-      await stage.settled();
-      await stage.pass(120_000);
+      putTlsSecret(
+        harness,
+        'peer',
+        peerIdentity(next, clusterIdentity, longValidity),
+        peerCA.certificate + next.certificate,
+      );
+      await harness.settled();
+      await harness.advance(120_000);
       assert.deepEqual(uids(), second, 'members reload the certificate without a restart');
-      bring(stage, 'peer', peerIdentity(next, of, lasting), next.certificate);
+      putTlsSecret(harness, 'peer', peerIdentity(next, clusterIdentity, longValidity), next.certificate);
       await all(['peers-next']);
     },
-    ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
+    verify: async (harness) => assert.equal(await harness.read('canary'), 'alive'),
   },
   {
     name: 'enables TLS that was requested while the cluster was paused, once its members are running again',
-    before: (stage) => canaryFormed(stage),
-    play: async (stage) => {
-      bringCertificates(stage);
-      stage.edit({ replicas: 0, tls: both });
-      await stage.until(({ pods }) => pods.length === 0, 'no Pod is left');
-      stage.edit({ replicas: 3 });
-      await stage.settled();
+    setup: (harness) => bootstrappedPlaintext(harness),
+    run: async (harness) => {
+      putCertificates(harness);
+      harness.edit({ replicas: 0, tls: fullTls });
+      await harness.until(({ pods }) => pods.length === 0, 'no Pod is left');
+      harness.edit({ replicas: 3 });
+      await harness.settled();
     },
-    ends: async (stage) => {
-      await canaryLives(stage);
-      for (const { peerURLs } of (await stage.membership())?.members ?? []) assert.match(peerURLs.join(), /^https:/);
+    verify: async (harness) => {
+      await assertCanary(harness);
+      for (const { peerURLs } of (await harness.membership())?.members ?? []) assert.match(peerURLs.join(), /^https:/);
     },
   },
   {
     name: 'enables TLS on a plaintext cluster one member at a time, keeping the member IDs',
-    before: async (stage) => {
-      bring(stage, 'server', server);
-      bring(stage, 'operator', operator);
-      bring(stage, 'peer', peer, peerCA.certificate);
-      stage.apply({ replicas: 3 });
-      await stage.settled();
-      await stage.put('canary', 'alive');
+    setup: async (harness) => {
+      putTlsSecret(harness, 'server', server);
+      putTlsSecret(harness, 'operator', operator);
+      putTlsSecret(harness, 'peer', peer, peerCA.certificate);
+      harness.apply({ replicas: 3 });
+      await harness.settled();
+      await harness.put('canary', 'alive');
     },
-    play: async (stage) => {
-      const ids = (await stage.membership())?.members.map(({ id }) => id);
-      stage.edit({ tls: both });
-      await stage.until(
+    run: async (harness) => {
+      const ids = (await harness.membership())?.members.map(({ id }) => id);
+      harness.edit({ tls: fullTls });
+      await harness.until(
         async (s) =>
           s.last?.decision.step.do === 'Settled' &&
           ((await s.membership())?.members ?? []).every(({ peerURLs }) => peerURLs.join().startsWith('https:')),
         'etcd lists all members with https URLs',
       );
-      await stage.settled();
+      await harness.settled();
       assert.deepEqual(
-        (await stage.membership())?.members.map(({ id }) => id),
+        (await harness.membership())?.members.map(({ id }) => id),
         ids,
       );
     },
-    ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
+    verify: async (harness) => assert.equal(await harness.read('canary'), 'alive'),
   },
 ];

@@ -5,76 +5,76 @@ import { defragKind } from '../../runtime/controllers/defragmentation/status.ts'
 import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type MemoryTrace, memoryTracing } from '../otlp/memory.ts';
-import { picture, startOtlpReceiver } from '../otlp/receiver.ts';
-import { authOn, password } from './auth-scenarios.ts';
-import { askForDefrag } from './defrag-scenarios.ts';
-import { CLUSTER, openStage, type Stage } from './stage.ts';
+import { formatTrace, startOtlpReceiver } from '../otlp/receiver.ts';
+import { authOn, setRootPassword } from './auth-scenarios.ts';
+import { requestDefrag } from './defrag-scenarios.ts';
+import { CLUSTER, createHarness, type Harness } from './harness.ts';
 import { bootstrappedWithTls } from './tls-secrets.ts';
 
 const parent = { traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7' };
 
 const traced = (spec: Record<string, unknown> = {}) => {
   const tracing = memoryTracing();
-  const stage = openStage({ tracing });
-  stage.apply(spec);
-  return { stage, tracing };
+  const harness = createHarness({ tracing });
+  harness.apply(spec);
+  return { harness, tracing };
 };
 const names = ({ steps }: MemoryTrace): string[] => steps.map(({ span }) => span.name);
-const acts = (trace: MemoryTrace): string[] => names(trace).filter((name) => name !== 'Wait');
+const actions = (trace: MemoryTrace): string[] => names(trace).filter((name) => name !== 'Wait');
 const calls = ({ steps }: MemoryTrace): string[] => steps.flatMap(({ calls: made }) => made.map(({ name }) => name));
-const annotate = (stage: Stage, annotations: Record<string, string>): void =>
-  stage.change(resources.etcdclusters, CLUSTER, (etcdCluster) => {
+const annotate = (harness: Harness, annotations: Record<string, string>): void =>
+  harness.change(resources.etcdclusters, CLUSTER, (etcdCluster) => {
     etcdCluster.metadata.annotations = annotations;
   });
 
 describe('the trace of a change', () => {
   it('covers the bootstrap from the recorded attempt until the last member is serving', async () => {
-    const { stage, tracing } = traced();
-    await stage.settled();
+    const { harness, tracing } = traced();
+    await harness.settled();
     assert.equal(tracing.traces.length, 1);
     const [trace] = tracing.traces;
     assert.ok(trace);
     assert.equal(trace.name, 'Bootstrap');
     assert.equal(trace.ends, 1);
     assert.equal(trace.attributes['etcd_operator.change.outcome'], 'formed');
-    assert.equal(trace.startMs, Date.parse(stage.quorum?.status?.bootstrap?.startedAt ?? ''));
-    const steps = acts(trace);
+    assert.equal(trace.startMs, Date.parse(harness.quorum?.status?.bootstrap?.startedAt ?? ''));
+    const steps = actions(trace);
     assert.equal(steps[0], 'RecordAttempt');
     assert.ok(
       steps.indexOf('BringUp') < steps.indexOf('RecordClusterID') &&
         steps.indexOf('RecordClusterID') < steps.lastIndexOf('OpenToClients'),
     );
-    stage.close();
+    harness.close();
   });
 
   it('covers the defragmentation of one member, from the etcd call until it is serving again', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    await stage.settled();
-    askForDefrag(stage, 'now', { rule: { all: true } });
-    await stage.until((now) => now.get(defragKind, 'now')?.status?.phase === 'Complete', 'the run is complete');
-    await stage.settled();
+    const { harness, tracing } = traced({ replicas: 1 });
+    await harness.settled();
+    requestDefrag(harness, 'now', { rule: { all: true } });
+    await harness.until((now) => now.get(defragKind, 'now')?.status?.phase === 'Complete', 'the run is complete');
+    await harness.settled();
     const trace = tracing.traces.at(-1);
     assert.ok(trace);
-    assert.deepEqual([trace.name, trace.ends, acts(trace)], ['Defragment', 1, ['DefragmentAsked']]);
+    assert.deepEqual([trace.name, trace.ends, actions(trace)], ['Defragment', 1, ['DefragmentAsked']]);
     assert.ok(
       calls(trace).some((name) => name.endsWith('/Defragment')),
       calls(trace).join(),
     );
     assert.equal(trace.attributes['etcd_operator.change.outcome'], 'serving');
-    stage.close();
+    harness.close();
   });
 
   it('exports a scale-up over OTLP with its steps in order, under the parent span that the EtcdCluster names', async () => {
     const receiver = await startOtlpReceiver();
     process.env.OTEL_EXPORTER_OTLP_ENDPOINT = receiver.url;
-    const tracing = otlpTracing({ version: '0', resource: {}, onTrouble: assert.fail });
-    const stage = openStage({ tracing });
+    const tracing = otlpTracing({ version: '0', resource: {}, onError: assert.fail });
+    const harness = createHarness({ tracing });
     try {
-      stage.apply({ replicas: 1 });
-      await stage.settled();
-      annotate(stage, { 'etcd-operator.cozystack.io/traceparent': `00-${parent.traceId}-${parent.spanId}-01` });
-      stage.edit({ replicas: 2 });
-      await stage.settled();
+      harness.apply({ replicas: 1 });
+      await harness.settled();
+      annotate(harness, { 'etcd-operator.cozystack.io/traceparent': `00-${parent.traceId}-${parent.spanId}-01` });
+      harness.edit({ replicas: 2 });
+      await harness.settled();
       await tracing.close();
       const spans = receiver.spans.filter(({ traceId }) => traceId === parent.traceId);
       const [root, ...others] = spans.filter(({ parentSpanId }) => parentSpanId === parent.spanId);
@@ -88,7 +88,7 @@ describe('the trace of a change', () => {
         .toSorted((a, b) => Number(a.startNs - b.startNs))
         .map(({ name }) => name)
         .filter((name) => name !== 'Wait');
-      const stations = [
+      const milestones = [
         'BeginOperation',
         'AddLearner',
         'BringUp',
@@ -98,9 +98,9 @@ describe('the trace of a change', () => {
         'EndOperation',
       ];
       assert.deepEqual(
-        steps.filter((name) => stations.includes(name)).filter((name, i, all) => name !== all[i - 1]),
-        stations,
-        picture(spans),
+        steps.filter((name) => milestones.includes(name)).filter((name, i, all) => name !== all[i - 1]),
+        milestones,
+        formatTrace(spans),
       );
       const add = spans.find(({ name }) => name === 'etcdserverpb.Cluster/MemberAdd');
       assert.equal(add?.kind, 'client');
@@ -114,43 +114,43 @@ describe('the trace of a change', () => {
         );
       }
     } finally {
-      stage.close();
+      harness.close();
       delete process.env.OTEL_EXPORTER_OTLP_ENDPOINT;
       await receiver.close();
     }
   });
 
   it('continues in the next process when the controller crashes before some of its writes', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    await stage.settled();
-    stage.edit({ replicas: 2 });
+    const { harness, tracing } = traced({ replicas: 1 });
+    await harness.settled();
+    harness.edit({ replicas: 2 });
     let writes = 0;
-    stage.between(async (call, happen) => {
+    harness.intercept(async (call, proceed) => {
       if (call.writes && tracing.traces.length > 1) {
         writes += 1;
-        if (writes % 3 === 2) stage.die();
+        if (writes % 3 === 2) harness.crash();
       }
-      return happen();
+      return proceed();
     });
-    await stage.settled();
-    assert.ok(stage.lives > 2, 'the controller crashed more than once');
+    await harness.settled();
+    assert.ok(harness.starts > 2, 'the controller crashed more than once');
     const adds = tracing.traces.filter(({ name }) => name === 'AddMember');
     assert.equal(adds.length, 1, 'one trace');
     assert.deepEqual(
-      stage.quorum?.status?.pastChanges?.map(({ kind, traceID }) => [kind, traceID]),
+      harness.quorum?.status?.pastChanges?.map(({ kind, traceID }) => [kind, traceID]),
       [['AddMember', adds[0]?.traceId]],
     );
     assert.equal(adds[0]?.attributes['etcd_operator.change.outcome'], 'joined');
-    assert.deepEqual(stage.wrongs, []);
-    stage.close();
+    assert.deepEqual(harness.violations, []);
+    harness.close();
   });
 
   it('has a single step, with the number of attempts, for a promotion that etcd rejects several times', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    await stage.settled();
+    const { harness, tracing } = traced({ replicas: 1 });
+    await harness.settled();
     let refusals = 0;
-    stage.between(async (call, happen) => {
-      if (call.what !== 'memberPromote' || refusals >= 5) return happen();
+    harness.intercept(async (call, proceed) => {
+      if (call.what !== 'memberPromote' || refusals >= 5) return proceed();
       refusals += 1;
       throw new EtcdError({
         reason: 'LearnerNotReady',
@@ -160,120 +160,120 @@ describe('the trace of a change', () => {
         mayHaveHappened: false,
       });
     });
-    stage.edit({ replicas: 2 });
-    await stage.settled();
+    harness.edit({ replicas: 2 });
+    await harness.settled();
     const trace = tracing.traces.find(({ name }) => name === 'AddMember');
     const promotions = trace?.steps.filter(({ span }) => span.name === 'Promote') ?? [];
     assert.equal(promotions.length, 1);
     assert.equal(promotions[0]?.span.attributes['etcd_operator.attempts'], 6);
     const made = promotions[0]?.calls.filter(({ name }) => name.endsWith('MemberPromote')).map(({ error }) => error);
     assert.deepEqual(made, ['LearnerNotReady', undefined], 'identical errors are recorded once');
-    stage.close();
+    harness.close();
   });
 
   it('exists for each removal, replacement, restart, rollout, pause and resume', async () => {
-    const { stage, tracing } = traced();
-    await stage.settled();
+    const { harness, tracing } = traced();
+    await harness.settled();
     const since = (): MemoryTrace[] => tracing.traces.slice(before);
     let before = tracing.traces.length;
-    const told = async (): Promise<string[]> => {
-      await stage.settled();
+    const finishedChanges = async (): Promise<string[]> => {
+      await harness.settled();
       const found = since().map(
         ({ name, ends, attributes }) => `${name} ${ends === 1 ? attributes['etcd_operator.change.outcome'] : ends}`,
       );
       before = tracing.traces.length;
       return found;
     };
-    stage.remove(resources.pods, stage.podOf(1).metadata.name);
-    assert.deepEqual(await told(), ['Restart serving']);
-    stage.kubelet.kill(stage.podOf(2).metadata.name);
-    assert.deepEqual(await told(), ['Restart serving']);
-    stage.edit({ options: { autoCompactionRetention: '2h' } });
-    assert.deepEqual(await told(), ['Rollout serving', 'Rollout serving', 'Rollout serving']);
-    stage.edit({ version: '3.6.17' });
-    const upgrades = await told();
+    harness.remove(resources.pods, harness.podOf(1).metadata.name);
+    assert.deepEqual(await finishedChanges(), ['Restart serving']);
+    harness.kubelet.kill(harness.podOf(2).metadata.name);
+    assert.deepEqual(await finishedChanges(), ['Restart serving']);
+    harness.edit({ options: { autoCompactionRetention: '2h' } });
+    assert.deepEqual(await finishedChanges(), ['Rollout serving', 'Rollout serving', 'Rollout serving']);
+    harness.edit({ version: '3.6.17' });
+    const upgrades = await finishedChanges();
     assert.ok(upgrades.length === 3 && upgrades.every((one) => one === 'Upgrade serving'), upgrades.join());
-    const first = stage.member(0).metadata.uid;
-    stage.remove(resources.etcdmembers, `${CLUSTER}-0`);
-    await stage.until(
-      () => stage.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== first,
+    const first = harness.member(0).metadata.uid;
+    harness.remove(resources.etcdmembers, `${CLUSTER}-0`);
+    await harness.until(
+      () => harness.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== first,
       'the EtcdMember is recreated',
     );
-    assert.deepEqual(await told(), ['ReplaceMember emptied', 'AddMember joined']);
-    stage.edit({ replicas: 2 });
-    assert.deepEqual(await told(), ['RemoveMember removed']);
-    stage.edit({ replicas: 0 });
-    await stage.until(
+    assert.deepEqual(await finishedChanges(), ['ReplaceMember emptied', 'AddMember joined']);
+    harness.edit({ replicas: 2 });
+    assert.deepEqual(await finishedChanges(), ['RemoveMember removed']);
+    harness.edit({ replicas: 0 });
+    await harness.until(
       ({ pods, quorum }) => pods.length === 0 && quorum?.status?.phase === 'Paused',
       'the cluster is paused',
     );
-    stage.edit({ replicas: 2 });
-    assert.deepEqual(await told(), ['Pause stopped', 'Resume serving']);
-    assert.deepEqual(stage.changes.length, tracing.traces.length, 'the metrics count the same changes');
-    stage.close();
+    harness.edit({ replicas: 2 });
+    assert.deepEqual(await finishedChanges(), ['Pause stopped', 'Resume serving']);
+    assert.deepEqual(harness.changes.length, tracing.traces.length, 'the metrics count the same changes');
+    harness.close();
   });
 
   it('ends for a deletion when no object is left', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    await stage.settled();
-    stage.remove(resources.etcdclusters, CLUSTER);
-    await stage.until(({ members, quorum }) => members.length === 0 && quorum === undefined, 'the cluster is gone');
-    await stage.pass(5_000);
+    const { harness, tracing } = traced({ replicas: 1 });
+    await harness.settled();
+    harness.remove(resources.etcdclusters, CLUSTER);
+    await harness.until(({ members, quorum }) => members.length === 0 && quorum === undefined, 'the cluster is gone');
+    await harness.advance(5_000);
     const trace = tracing.traces.at(-1);
     assert.equal(trace?.name, 'Deletion');
     assert.equal(trace?.attributes['etcd_operator.change.outcome'], 'deleted');
-    assert.equal(stage.changes.at(-1), 'Deletion deleted');
-    stage.close();
+    assert.equal(harness.changes.at(-1), 'Deletion deleted');
+    harness.close();
   });
 
   it('has no parent if the annotation is not a valid traceparent, and the change still proceeds', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    annotate(stage, { traceparent: 'nonsense' });
-    await stage.settled();
+    const { harness, tracing } = traced({ replicas: 1 });
+    annotate(harness, { traceparent: 'nonsense' });
+    await harness.settled();
     assert.equal(tracing.traces[0]?.parent, undefined);
     assert.equal(tracing.traces[0]?.attributes['etcd_operator.change.outcome'], 'formed');
-    stage.close();
+    harness.close();
   });
 
   it('records the address of each call but never its payload', async () => {
-    const { stage, tracing } = traced({ replicas: 1 });
-    await stage.settled();
+    const { harness, tracing } = traced({ replicas: 1 });
+    await harness.settled();
     const [trace] = tracing.traces;
     assert.ok(trace);
     const made = trace.steps.flatMap((step) => step.calls);
     const pod = made.find(({ name }) => name === 'POST /api/v1/namespaces/{namespace}/pods');
-    assert.equal(pod?.attributes['k8s.pod.name'], stage.podOf(0).metadata.name);
+    assert.equal(pod?.attributes['k8s.pod.name'], harness.podOf(0).metadata.name);
     assert.equal(pod?.attributes['server.address'], '10.96.0.1');
     assert.ok(
       calls(trace).includes(
         'PATCH /apis/etcd-operator.cozystack.io/v1alpha2/namespaces/{namespace}/etcdquorums/{name}/status',
       ),
     );
-    const config = stage.podOf(0).metadata.annotations?.['etcd-operator.cozystack.io/config'] ?? '';
+    const config = harness.podOf(0).metadata.annotations?.['etcd-operator.cozystack.io/config'] ?? '';
     assert.ok(config.length > 100);
     for (const { attributes } of [...made, ...trace.steps.map(({ span }) => span)]) {
       for (const value of Object.values(attributes)) assert.ok(!String(value).includes('initial-cluster:'));
     }
-    stage.close();
+    harness.close();
   });
 
   it('costs no calls if tracing is disabled', async () => {
-    const run = async (tracing?: ReturnType<typeof memoryTracing>): Promise<Stage> => {
-      const stage = openStage(tracing === undefined ? {} : { tracing });
-      stage.apply({});
-      await stage.settled();
-      stage.edit({ replicas: 4 });
-      await stage.settled();
-      stage.close();
-      return stage;
+    const run = async (tracing?: ReturnType<typeof memoryTracing>): Promise<Harness> => {
+      const harness = createHarness(tracing === undefined ? {} : { tracing });
+      harness.apply({});
+      await harness.settled();
+      harness.edit({ replicas: 4 });
+      await harness.settled();
+      harness.close();
+      return harness;
     };
-    const silent = await run();
-    const heard = await run(memoryTracing());
-    assert.deepEqual(heard.writes, silent.writes, 'tracing causes no writes');
+    const untraced = await run();
+    const withTracing = await run(memoryTracing());
+    assert.deepEqual(withTracing.writes, untraced.writes, 'tracing causes no writes');
     // The EtcdCluster is read once for each of the two changes.
-    assert.equal(heard.calls - silent.calls, 2);
+    assert.equal(withTracing.calls - untraced.calls, 2);
     assert.deepEqual(
-      silent.changes,
+      untraced.changes,
       ['Bootstrap formed', 'AddMember joined'],
       'changes are counted without tracing, too',
     );
@@ -281,14 +281,14 @@ describe('the trace of a change', () => {
 
   it('contains no password, even though some of its calls use one', async () => {
     const tracing = memoryTracing();
-    const stage = openStage({ tracing });
-    password(stage, 'sesame-one');
-    await bootstrappedWithTls(stage);
-    stage.edit(authOn);
-    await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
-    password(stage, 'sesame-two');
-    stage.edit({ replicas: 4 });
-    await stage.settled();
+    const harness = createHarness({ tracing });
+    setRootPassword(harness, 'sesame-one');
+    await bootstrappedWithTls(harness);
+    harness.edit(authOn);
+    await harness.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
+    setRootPassword(harness, 'sesame-two');
+    harness.edit({ replicas: 4 });
+    await harness.settled();
     const text = JSON.stringify(tracing.traces, (_, value: unknown) =>
       typeof value === 'bigint' ? String(value) : value,
     );
@@ -296,6 +296,6 @@ describe('the trace of a change', () => {
     for (const word of ['sesame-one', 'sesame-two']) {
       assert.ok(!text.includes(word) && !text.includes(Buffer.from(word).toString('base64')), word);
     }
-    stage.close();
+    harness.close();
   });
 });

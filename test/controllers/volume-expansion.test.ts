@@ -3,40 +3,40 @@ import { it } from 'node:test';
 import type { PersistentVolumeClaimStatus } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { withCluster } from './canary.ts';
-import type { Stage } from './stage.ts';
+import type { Harness } from './harness.ts';
 import { condition } from './tls-scenarios.ts';
 
 /** Simulates the storage driver updating the status of the first member's volume. */
-const driverReports = (stage: Stage, storage: string, ...conditions: [type: string, message?: string][]): void =>
-  stage.change(resources.persistentvolumeclaims, stage.podOf(0).metadata.name, (volume) => {
+const driverReports = (harness: Harness, storage: string, ...conditions: [type: string, message?: string][]): void =>
+  harness.change(resources.persistentvolumeclaims, harness.podOf(0).metadata.name, (volume) => {
     Object.assign(volume.status ?? {}, {
       capacity: { storage },
       conditions: conditions.map(([type, message = '']) => ({ type, status: 'True', message })),
     } satisfies PersistentVolumeClaimStatus);
   });
 
-const reports = (stage: Stage, type: string, reason: string): Promise<void> =>
-  stage.until((now) => condition(now, type)?.reason === reason, `${type} has reason ${reason}`);
+const untilReason = (harness: Harness, type: string, reason: string): Promise<void> =>
+  harness.until((now) => condition(now, type)?.reason === reason, `${type} has reason ${reason}`);
 
-const expanding = (test: (stage: Stage) => Promise<void>) =>
-  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (stage) => {
-    driverReports(stage, '1Gi');
-    stage.edit({ storage: { size: '2Gi' } });
-    await reports(stage, 'Progressing', 'VolumeGrowing');
-    assert.equal(condition(stage, 'Progressing')?.status, 'True');
-    await test(stage);
-    driverReports(stage, '2Gi');
-    await stage.settled();
-    await reports(stage, 'Degraded', 'Settled');
+const expanding = (test: (harness: Harness) => Promise<void>) =>
+  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+    driverReports(harness, '1Gi');
+    harness.edit({ storage: { size: '2Gi' } });
+    await untilReason(harness, 'Progressing', 'VolumeGrowing');
+    assert.equal(condition(harness, 'Progressing')?.status, 'True');
+    await test(harness);
+    driverReports(harness, '2Gi');
+    await harness.settled();
+    await untilReason(harness, 'Degraded', 'Settled');
   });
 
 it(
   'is Progressing but not Degraded until the volume has its new capacity',
-  expanding(async (stage) => {
-    driverReports(stage, '1Gi', ['FileSystemResizePending']);
-    await stage.pass(240_000);
-    assert.equal(condition(stage, 'Progressing')?.reason, 'VolumeGrowing');
-    assert.equal(condition(stage, 'Degraded')?.status, 'False');
+  expanding(async (harness) => {
+    driverReports(harness, '1Gi', ['FileSystemResizePending']);
+    await harness.advance(240_000);
+    assert.equal(condition(harness, 'Progressing')?.reason, 'VolumeGrowing');
+    assert.equal(condition(harness, 'Degraded')?.status, 'False');
   }),
 );
 
@@ -47,12 +47,12 @@ for (const [what, conditions, message, afterMs] of [
 ] as [string, [string, string?][], RegExp, number][]) {
   it(
     `reports an expansion that ${what}`,
-    expanding(async (stage) => {
-      driverReports(stage, '1Gi', ...conditions);
-      await stage.pass(afterMs);
+    expanding(async (harness) => {
+      driverReports(harness, '1Gi', ...conditions);
+      await harness.advance(afterMs);
       for (const type of ['Degraded', 'Stalled', 'Progressing']) {
-        assert.equal(condition(stage, type)?.reason, 'VolumeNotGrown', type);
-        assert.match(condition(stage, type)?.message ?? '', message);
+        assert.equal(condition(harness, type)?.reason, 'VolumeNotGrown', type);
+        assert.match(condition(harness, type)?.message ?? '', message);
       }
     }),
   );
@@ -60,28 +60,28 @@ for (const [what, conditions, message, afterMs] of [
 
 it(
   'leaves a manually expanded volume alone',
-  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (stage) => {
-    stage.change(resources.persistentvolumeclaims, stage.podOf(0).metadata.name, ({ spec = {} }) => {
+  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+    harness.change(resources.persistentvolumeclaims, harness.podOf(0).metadata.name, ({ spec = {} }) => {
       spec.resources = { requests: { storage: '5Gi' } };
     });
-    await stage.pass(5_000);
-    assert.equal(stage.volumes[0]?.spec?.resources?.requests?.storage, '5Gi');
+    await harness.advance(5_000);
+    assert.equal(harness.volumes[0]?.spec?.resources?.requests?.storage, '5Gi');
   }),
 );
 
 it(
   'replaces a deleted member with a larger volume while an expansion is stuck',
-  withCluster({ replicas: 3, storage: { size: '1Gi' } }, async (stage) => {
-    driverReports(stage, '1Gi');
-    stage.edit({ storage: { size: '2Gi' } });
-    await stage.pass(320_000);
-    assert.equal(condition(stage, 'Stalled')?.reason, 'VolumeNotGrown');
-    const stuck = stage.podOf(0).metadata.name;
-    stage.remove(resources.etcdmembers, 'demo-0');
-    await stage.until((now) => now.volumes.every(({ metadata }) => metadata.name !== stuck), 'the volume is gone');
-    await stage.settled();
+  withCluster({ replicas: 3, storage: { size: '1Gi' } }, async (harness) => {
+    driverReports(harness, '1Gi');
+    harness.edit({ storage: { size: '2Gi' } });
+    await harness.advance(320_000);
+    assert.equal(condition(harness, 'Stalled')?.reason, 'VolumeNotGrown');
+    const stuck = harness.podOf(0).metadata.name;
+    harness.remove(resources.etcdmembers, 'demo-0');
+    await harness.until((now) => now.volumes.every(({ metadata }) => metadata.name !== stuck), 'the volume is gone');
+    await harness.settled();
     assert.deepEqual(
-      stage.volumes.map(({ spec }) => spec?.resources?.requests?.storage),
+      harness.volumes.map(({ spec }) => spec?.resources?.requests?.storage),
       ['2Gi', '2Gi', '2Gi'],
     );
   }),

@@ -10,19 +10,19 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { convert } from '../../kubectl/commands/convert/command.ts';
 import { convert as convertDocuments } from '../../kubectl/commands/convert/model.ts';
-import { openPlace, runAs } from '../../kubectl/commands/user.fixture.ts';
+import { createFakeApi, runAs } from '../../kubectl/commands/user.fixture.ts';
 
 const here = import.meta.dirname;
 const files = readdirSync(here).filter((name) => name.endsWith('.yaml'));
 
 const converted = (filename: string, options: object = {}, output: 'text' | 'json' = 'text') =>
-  runAs(openPlace(), convert, { options: { filename: join(here, filename), ...options } }, { output });
+  runAs(createFakeApi(), convert, { options: { filename: join(here, filename), ...options } }, { output });
 
 describe('kubectl etcd convert', () => {
   for (const file of files) {
     test(`converts ${file} and warns about what is lost`, async () => {
-      const { said } = await converted(file);
-      const text = said.replace(/^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|Skipped)\b.*$/gm, '# $&');
+      const { output } = await converted(file);
+      const text = output.replace(/^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|Skipped)\b.*$/gm, '# $&');
       const path = join(here, 'expected', file);
       if (process.env.UPDATE_GOLDEN === '1') await writeFile(path, text);
       assert.equal(text, await readFile(path, 'utf8'));
@@ -30,15 +30,15 @@ describe('kubectl etcd convert', () => {
   }
 
   test('keeps the names on request, and prints a single List as JSON', async () => {
-    const { said } = await converted('simple.yaml', { ending: '' }, 'json');
-    const { kind, items } = JSON.parse(said.slice(said.indexOf('\n{')));
+    const { output } = await converted('simple.yaml', { ending: '' }, 'json');
+    const { kind, items } = JSON.parse(output.slice(output.indexOf('\n{')));
     assert.deepEqual([kind, items[0].metadata.name], ['List', 'short']);
   });
 
   test('prints what a takeover needs: the old Service, auto-TLS, and root by certificate', async () => {
     const specOf = async (file: string) => {
-      const { said } = await converted(file, { takeover: true }, 'json');
-      return JSON.parse(said.slice(said.indexOf('\n{'))).items[0].spec;
+      const { output } = await converted(file, { takeover: true }, 'json');
+      return JSON.parse(output.slice(output.indexOf('\n{'))).items[0].spec;
     };
     const { takeover, tls, auth } = await specOf('passwords.yaml');
     assert.deepEqual(takeover, { service: 'secured-headless', peerAutoTLS: true });
@@ -70,6 +70,6 @@ describe('kubectl etcd convert', () => {
       converted('../../deploy/chart/templates/_manifests.tpl'),
       /is not valid YAML.*\n.*helm template/s,
     );
-    await assert.rejects(runAs(openPlace(), convert, {}), /kubectl etcd convert -f FILE/);
+    await assert.rejects(runAs(createFakeApi(), convert, {}), /kubectl etcd convert -f FILE/);
   });
 });

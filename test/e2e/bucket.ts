@@ -19,7 +19,7 @@ export type Bucket = {
 };
 
 /** Creates the bucket if it does not exist. */
-export const bucketIn = async ({ s3 }: Pick<Cluster, 's3'>, name: string): Promise<Bucket> => {
+export const ensureBucket = async ({ s3 }: Pick<Cluster, 's3'>, name: string): Promise<Bucket> => {
   if (s3 === undefined) throw new Error('this cluster has no S3 server');
   const { endpoint, hostEndpoint, accessKey, secretKey: key, region } = s3;
   const credentials = { accessKeyId: accessKey, secretAccessKey: key };

@@ -7,24 +7,24 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, PORTS } from '../../api/names.ts';
 import { VERSION } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
-import { follow } from './history.ts';
-import { askMember, selfOf } from './identity.ts';
-import { allKinds, type Place } from './place.ts';
+import { recordHistory } from './history.ts';
+import { callGateway, fetchMemberStatus } from './identity.ts';
+import { allKinds, type TestNamespace } from './namespace.ts';
 
 /** Tracks which Pods are currently ready endpoints of the client Service. */
-export type OpenPods = AsyncDisposable & {
+export type EndpointTracker = AsyncDisposable & {
   isOpen(pod: string): boolean;
   /** When the Pod first stopped being a ready endpoint, as a `performance.now()` value. */
   closedAt(pod: string): number | undefined;
 };
 
-export const watchOpenPods = async (place: Place, name: string): Promise<OpenPods> => {
+export const trackEndpoints = async (ns: TestNamespace, name: string): Promise<EndpointTracker> => {
   const slices = new Map<string, Set<string>>();
   const closed = new Map<string, number>();
-  const history = await follow(
-    place.kube,
+  const history = await recordHistory(
+    ns.kube,
     allKinds.endpointslices,
-    { namespace: place.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
+    { namespace: ns.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).filter(({ conditions }) => conditions?.ready === true);
       const now = new Set(type === 'DELETED' ? [] : ready.flatMap(({ targetRef }) => targetRef?.name ?? []));
@@ -41,7 +41,7 @@ export const watchOpenPods = async (place: Place, name: string): Promise<OpenPod
   };
 };
 
-export type Spy = AsyncDisposable & {
+export type ForeignDataProbe = AsyncDisposable & {
   /** The `performance.now()` times at which a client could have read another cluster's data through the Service. */
   readonly servedAt: readonly number[];
   /**
@@ -49,21 +49,21 @@ export type Spy = AsyncDisposable & {
    * that the probe works.
    */
   readonly foreign: () => number;
-  /** See {@link OpenPods}. Another watch may see the change earlier, so do not compare its times with `servedAt`. */
-  readonly closedAt: OpenPods['closedAt'];
+  /** See {@link EndpointTracker}. Another watch may see the change earlier, so do not compare its times with `servedAt`. */
+  readonly closedAt: EndpointTracker['closedAt'];
 };
 
 /**
  * Polls one Pod for its cluster ID. A response counts as served if the Pod was a ready endpoint both before and after
  * the request.
  */
-export const spyOn = async (
-  place: Place,
+export const probeForForeignData = async (
+  ns: TestNamespace,
   name: string,
   pod: () => Promise<{ name: string; ip: string } | undefined>,
   clusterID: string,
-): Promise<Spy> => {
-  const open = await watchOpenPods(place, name);
+): Promise<ForeignDataProbe> => {
+  const open = await trackEndpoints(ns, name);
   const servedAt: number[] = [];
   let foreign = 0;
   let stopped = false;
@@ -72,7 +72,7 @@ export const spyOn = async (
       const target = await pod().catch(() => undefined);
       if (target !== undefined) {
         const before = open.isOpen(target.name);
-        const self = await selfOf(place, target, 500).catch(() => undefined);
+        const self = await fetchMemberStatus(ns, target, 500).catch(() => undefined);
         if (self !== undefined && self.clusterID !== clusterID) {
           foreign += 1;
           if (before && open.isOpen(target.name)) servedAt.push(performance.now());
@@ -94,19 +94,23 @@ export const spyOn = async (
   };
 };
 
-const text = (value: string): string => Buffer.from(value).toString('base64');
+const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
 
-export const put = (place: Place, pod: { name: string; ip: string }, key: string, value: string): Promise<unknown> =>
-  askMember(place, pod, '/v3/kv/put', { key: text(key), value: text(value) });
+export const put = (
+  ns: TestNamespace,
+  pod: { name: string; ip: string },
+  key: string,
+  value: string,
+): Promise<unknown> => callGateway(ns, pod, '/v3/kv/put', { key: toBase64(key), value: toBase64(value) });
 
 export const read = async (
-  place: Place,
+  ns: TestNamespace,
   pod: { name: string; ip: string },
   key: string,
   options: { readonly serializable?: boolean } = {},
 ): Promise<string | undefined> => {
-  const { kvs } = await askMember<{ kvs?: { value: string }[] }>(place, pod, '/v3/kv/range', {
-    key: text(key),
+  const { kvs } = await callGateway<{ kvs?: { value: string }[] }>(ns, pod, '/v3/kv/range', {
+    key: toBase64(key),
     serializable: options.serializable ?? false,
   });
   const value = kvs?.[0]?.value;
@@ -115,59 +119,63 @@ export const read = async (
 
 /** The response to a watch that resumes from `revision`, as an informer does after losing its connection. */
 export const watchFrom = async (pod: { ip: string }, revision: bigint): Promise<string> => {
-  const answer = await fetch(`http://${pod.ip}:${PORTS.client}/v3/watch`, {
+  const response = await fetch(`http://${pod.ip}:${PORTS.client}/v3/watch`, {
     method: 'POST',
-    body: JSON.stringify({ create_request: { key: text('written/0'), start_revision: String(revision) } }),
+    body: JSON.stringify({ create_request: { key: toBase64('written/0'), start_revision: String(revision) } }),
     signal: AbortSignal.timeout(10_000),
   });
-  let said = '';
-  for await (const piece of answer.body ?? []) {
-    said += Buffer.from(piece).toString();
-    if (said.includes('"canceled":true')) return said;
+  let body = '';
+  for await (const piece of response.body ?? []) {
+    body += Buffer.from(piece).toString();
+    if (body.includes('"canceled":true')) return body;
   }
-  return said;
+  return body;
 };
 
 /** etcd's maximum number of operations per transaction. */
-const IN_ONE_GO = 128;
+const MAX_TXN_OPS = 128;
 
 /** Writes the keys `fill/0` to `fill/<count - 1>`. */
-export const fill = async (place: Place, pod: { name: string; ip: string }, count: number): Promise<void> => {
-  for (let from = 0; from < count; from += IN_ONE_GO) {
-    const success = Array.from({ length: Math.min(IN_ONE_GO, count - from) }, (_, i) => ({
-      request_put: { key: text(`fill/${from + i}`), value: text(`value ${from + i}`) },
+export const fill = async (ns: TestNamespace, pod: { name: string; ip: string }, count: number): Promise<void> => {
+  for (let from = 0; from < count; from += MAX_TXN_OPS) {
+    const success = Array.from({ length: Math.min(MAX_TXN_OPS, count - from) }, (_, i) => ({
+      request_put: { key: toBase64(`fill/${from + i}`), value: toBase64(`value ${from + i}`) },
     }));
-    await askMember(place, pod, '/v3/kv/txn', { success }, 10_000);
+    await callGateway(ns, pod, '/v3/kv/txn', { success }, 10_000);
   }
 };
 
 /** etcd sends a snapshot to a member that is more than 5,000 entries behind. */
 const ENTRIES = 7_000;
-const AT_ONCE = 50;
+const CONCURRENCY = 50;
 
 /** Writes enough entries that a new member receives a Raft snapshot. */
 export const fillLog = async (write: (key: string) => Promise<unknown>): Promise<void> => {
-  for (let n = 0; n < ENTRIES; n += AT_ONCE) {
-    await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => write(`filled/${i}`)));
+  for (let n = 0; n < ENTRIES; n += CONCURRENCY) {
+    await Promise.all(Array.from({ length: CONCURRENCY }, (_, i) => write(`filled/${i}`)));
   }
 };
 
 /** Counts the keys with this prefix. */
-export const countKeys = async (place: Place, pod: { name: string; ip: string }, prefix: string): Promise<number> => {
+export const countKeys = async (
+  ns: TestNamespace,
+  pod: { name: string; ip: string },
+  prefix: string,
+): Promise<number> => {
   const end = `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`;
-  const range = { key: text(prefix), range_end: text(end), count_only: true };
-  const { count } = await askMember<{ count?: string }>(place, pod, '/v3/kv/range', range, 10_000);
+  const range = { key: toBase64(prefix), range_end: toBase64(end), count_only: true };
+  const { count } = await callGateway<{ count?: string }>(ns, pod, '/v3/kv/range', range, 10_000);
   return Number(count ?? 0);
 };
 
 /** A linearizable read of all keys with their values and revisions, for comparing the data before and after a fault. */
-export const everything = async (
-  place: Place,
+export const readAllKeys = async (
+  ns: TestNamespace,
   pod: { name: string; ip: string },
 ): Promise<{ readonly key: string; readonly value?: string; readonly mod_revision: string }[]> => {
   const all = { key: Buffer.from([0]).toString('base64'), range_end: Buffer.from([0]).toString('base64') };
-  const { kvs } = await askMember<{ kvs?: { key: string; value?: string; mod_revision: string }[] }>(
-    place,
+  const { kvs } = await callGateway<{ kvs?: { key: string; value?: string; mod_revision: string }[] }>(
+    ns,
     pod,
     '/v3/kv/range',
     all,
@@ -176,7 +184,7 @@ export const everything = async (
   return kvs ?? [];
 };
 
-export type Written = {
+export type WriteStats = {
   readonly acknowledged: number;
   readonly failed: number;
   /** The longest time without a successful write. */
@@ -187,21 +195,21 @@ export type Written = {
 export type Acknowledged = { readonly key: string; readonly pod: string };
 
 export type Writer = AsyncDisposable & {
-  sofar(): Written;
+  stats(): WriteStats;
   /** Stops the writer and checks all acknowledged writes with a linearizable read. */
-  stop(): Promise<Written & { readonly lost: readonly Acknowledged[] }>;
+  stop(): Promise<WriteStats & { readonly lost: readonly Acknowledged[] }>;
 };
 
-export type MembersBehind = AsyncDisposable & { members(): readonly { name: string; ip: string }[] };
+export type ReadyEndpoints = AsyncDisposable & { members(): readonly { name: string; ip: string }[] };
 
 /** Tracks the client Service's ready endpoints, to which kube-proxy would route a client. */
-export const membersBehind = async (place: Place, name: string): Promise<MembersBehind> => {
+export const watchReadyEndpoints = async (ns: TestNamespace, name: string): Promise<ReadyEndpoints> => {
   let open: { name: string; ip: string }[] = [];
   const endpoints = new Map<string, { name: string; ip: string }[]>();
-  const slices = await follow(
-    place.kube,
+  const slices = await recordHistory(
+    ns.kube,
     allKinds.endpointslices,
-    { namespace: place.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
+    { namespace: ns.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).flatMap(({ conditions, targetRef, addresses }) => {
         const [ip] = addresses;
@@ -216,8 +224,8 @@ export const membersBehind = async (place: Place, name: string): Promise<Members
 };
 
 /** Writes every few milliseconds with a short deadline, each time to a current ready endpoint of the client Service. */
-export const writer = async (place: Place, name: string, everyMs = 100, deadlineMs = 1_000): Promise<Writer> => {
-  const open = await membersBehind(place, name);
+export const writer = async (ns: TestNamespace, name: string, everyMs = 100, deadlineMs = 1_000): Promise<Writer> => {
+  const open = await watchReadyEndpoints(ns, name);
 
   const acknowledged: Acknowledged[] = [];
   let failed = 0;
@@ -235,7 +243,7 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
       const key = `written/${n}`;
       try {
         if (pod === undefined) throw new Error('the client Service has no ready endpoint');
-        await askMember(place, pod, '/v3/kv/put', { key: text(key), value: text(String(n)) }, deadlineMs);
+        await callGateway(ns, pod, '/v3/kv/put', { key: toBase64(key), value: toBase64(String(n)) }, deadlineMs);
         acknowledged.push({ key, pod: pod.name });
         gap();
         lastSuccess = performance.now();
@@ -247,7 +255,7 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
     }
   };
   const running = run();
-  const sofar = (): Written => {
+  const stats = (): WriteStats => {
     gap();
     return { acknowledged: acknowledged.length, failed, longestGapMs: Math.round(longestGapMs), lastError };
   };
@@ -257,18 +265,18 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
     await open[Symbol.asyncDispose]();
   };
   return {
-    sofar,
+    stats,
     [Symbol.asyncDispose]: end,
     stop: async () => {
       const [pod] = open.members();
       await end();
-      const result = sofar();
+      const result = stats();
       if (pod === undefined) throw new Error(`the client Service of ${name} has no ready endpoint to read from`);
-      const { kvs = [] } = await askMember<{ kvs?: { key: string }[] }>(
-        place,
+      const { kvs = [] } = await callGateway<{ kvs?: { key: string }[] }>(
+        ns,
         pod,
         '/v3/kv/range',
-        { key: text('written/'), range_end: text('written0'), keys_only: true },
+        { key: toBase64('written/'), range_end: toBase64('written0'), keys_only: true },
         10_000,
       );
       const there = new Set(kvs.map(({ key }) => Buffer.from(key, 'base64').toString()));
@@ -281,7 +289,7 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
  * Runs etcdctl in a Pod that connects to the client Service by name, like an application. The Pod meets the restricted
  * Pod Security Standard.
  */
-export const etcdctl = async (place: Place, cluster: string, ...args: readonly string[]): Promise<string> => {
+export const etcdctl = async (ns: TestNamespace, cluster: string, ...args: readonly string[]): Promise<string> => {
   const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
   const pod: Pod = {
     apiVersion: 'v1',
@@ -298,7 +306,7 @@ export const etcdctl = async (place: Place, cluster: string, ...args: readonly s
           imagePullPolicy: 'IfNotPresent',
           command: [
             'etcdctl',
-            `--endpoints=http://${clientServiceName(cluster)}.${place.namespace}.svc:${PORTS.client}`,
+            `--endpoints=http://${clientServiceName(cluster)}.${ns.namespace}.svc:${PORTS.client}`,
             '--command-timeout=15s',
             ...args,
           ],
@@ -307,29 +315,29 @@ export const etcdctl = async (place: Place, cluster: string, ...args: readonly s
       ],
     },
   };
-  await place.apply(pod);
+  await ns.apply(pod);
   const phase = await eventually(
     `etcdctl ${args.join(' ')} has exited`,
     async () => {
-      const found = await place.get(allKinds.pods, name);
+      const found = await ns.get(allKinds.pods, name);
       const now = found?.status?.phase;
       return now === 'Succeeded' || now === 'Failed' ? now : notYet(`its Pod is ${now}`);
     },
     { deadlineMs: 40_000 },
   );
-  const printed = await place.kubectl(['logs', name]);
+  const printed = await ns.kubectl(['logs', name]);
   if (phase === 'Failed') throw new Error(`etcdctl ${args.join(' ')} failed: ${printed}`);
   return printed;
 };
 
 /** The longest acceptable outage when one member is lost, even the leader. */
-const SERVES_WITHIN_MS = 5_000;
+const MAX_OUTAGE_MS = 5_000;
 
 /**
  * Stops the writer, and fails if etcd lost an acknowledged write or clients waited too long.
  * @param mayLose selects the writes whose loss is acceptable
  */
-export const servedThroughout = async (
+export const assertNoOutage = async (
   writes: Writer,
   t: TestContext,
   mayLose: (write: Acknowledged) => boolean = () => false,
@@ -340,5 +348,5 @@ export const servedThroughout = async (
     written.lost.filter((write) => !mayLose(write)),
     [],
   );
-  assert.ok(written.longestGapMs < SERVES_WITHIN_MS, `clients waited ${written.longestGapMs} ms`);
+  assert.ok(written.longestGapMs < MAX_OUTAGE_MS, `clients waited ${written.longestGapMs} ms`);
 };

@@ -6,8 +6,8 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, clientServiceName, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Resource, Stored } from '../../runtime/ports/kube.ts';
-import { eventually, notYet, type Patience } from './eventually.ts';
-import { allKinds, type Place } from './place.ts';
+import { eventually, notYet, type WaitOptions } from './eventually.ts';
+import { allKinds, type TestNamespace } from './namespace.ts';
 
 /** The local cluster has the images of both versions. */
 export const VERSION = '3.6.16';
@@ -35,33 +35,33 @@ const quorums = allKinds.etcdquorums as Resource<EtcdQuorum>;
 
 export const clusterSelector = (name: string): string => `${LABELS.cluster}=${name}`;
 
-export const clusterIn = async (place: Place, name: string): Promise<Stored<EtcdCluster>> =>
-  (await place.get(allKinds.etcdclusters, name)) ?? notYet(`EtcdCluster ${name} not found`);
+export const getCluster = async (ns: TestNamespace, name: string): Promise<Stored<EtcdCluster>> =>
+  (await ns.get(allKinds.etcdclusters, name)) ?? notYet(`EtcdCluster ${name} not found`);
 
 /** Merge-patches the EtcdCluster's spec. A `null` field is removed. */
-export const edit = (place: Place, name: string, spec: object): Promise<string> =>
-  place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec })]);
+export const edit = (ns: TestNamespace, name: string, spec: object): Promise<string> =>
+  ns.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec })]);
 
-export const quorumIn = async (place: Place, name: string): Promise<Stored<EtcdQuorum>> =>
-  (await place.get(quorums, name)) ?? notYet(`EtcdQuorum ${name} not found`);
+export const getQuorum = async (ns: TestNamespace, name: string): Promise<Stored<EtcdQuorum>> =>
+  (await ns.get(quorums, name)) ?? notYet(`EtcdQuorum ${name} not found`);
 
-export const memberIn = async (place: Place, name: string): Promise<Stored<EtcdMember>> =>
-  (await place.get(members, name)) ?? notYet(`EtcdMember ${name} not found`);
+export const getMember = async (ns: TestNamespace, name: string): Promise<Stored<EtcdMember>> =>
+  (await ns.get(members, name)) ?? notYet(`EtcdMember ${name} not found`);
 
-export const membersOf = async (place: Place, name: string): Promise<Stored<EtcdMember>[]> =>
-  (await place.list(members)).filter(({ spec }) => spec.clusterName === name);
+export const membersOf = async (ns: TestNamespace, name: string): Promise<Stored<EtcdMember>[]> =>
+  (await ns.list(members)).filter(({ spec }) => spec.clusterName === name);
 
 const NO_PLACEHOLDER = `${LABELS.role}!=${PLACEHOLDER_ROLE}`;
 
-export const podsOf = (place: Place, name: string): Promise<Stored<Pod>[]> =>
-  place.list(allKinds.pods, `${clusterSelector(name)},${NO_PLACEHOLDER}`);
+export const podsOf = (ns: TestNamespace, name: string): Promise<Stored<Pod>[]> =>
+  ns.list(allKinds.pods, `${clusterSelector(name)},${NO_PLACEHOLDER}`);
 
-export const volumesOf = (place: Place, name: string): Promise<Stored<PersistentVolumeClaim>[]> =>
-  place.list(allKinds.persistentvolumeclaims, clusterSelector(name));
+export const volumesOf = (ns: TestNamespace, name: string): Promise<Stored<PersistentVolumeClaim>[]> =>
+  ns.list(allKinds.persistentvolumeclaims, clusterSelector(name));
 
 /** The Pod of a slot's current incarnation. */
-export const podOf = async (place: Place, member: string): Promise<Stored<Pod>> => {
-  const pods = await place.list(allKinds.pods, `${LABELS.member}=${member},${NO_PLACEHOLDER}`);
+export const podOf = async (ns: TestNamespace, member: string): Promise<Stored<Pod>> => {
+  const pods = await ns.list(allKinds.pods, `${LABELS.member}=${member},${NO_PLACEHOLDER}`);
   return pods.find(({ metadata }) => metadata.deletionTimestamp === undefined) ?? notYet(`member ${member} has no Pod`);
 };
 
@@ -69,20 +69,20 @@ export const uidsOf = (objects: readonly Stored<Pod | PersistentVolumeClaim>[]):
   objects.map(({ metadata }) => metadata.uid).toSorted();
 
 /** The names of the Pods that are ready endpoints of the client Service. */
-export const openPods = async (place: Place, name: string): Promise<string[]> => {
-  const slices = await place.list(allKinds.endpointslices, `kubernetes.io/service-name=${clientServiceName(name)}`);
+export const readyEndpointPods = async (ns: TestNamespace, name: string): Promise<string[]> => {
+  const slices = await ns.list(allKinds.endpointslices, `kubernetes.io/service-name=${clientServiceName(name)}`);
   return slices
     .flatMap(({ endpoints }) => endpoints ?? [])
     .flatMap(({ conditions, targetRef }) => (conditions?.ready === true ? [targetRef?.name ?? '?'] : []))
     .toSorted();
 };
 
-type Conditioned = { readonly status?: { readonly conditions?: readonly EtcdClusterCondition[] } };
+type HasConditions = { readonly status?: { readonly conditions?: readonly EtcdClusterCondition[] } };
 
-export const conditionOf = (object: Conditioned, type: string): EtcdClusterCondition | undefined =>
+export const conditionOf = (object: HasConditions, type: string): EtcdClusterCondition | undefined =>
   object.status?.conditions?.find((condition) => condition.type === type);
 
-export const said = (object: Conditioned, type: string): string => {
+export const formatCondition = (object: HasConditions, type: string): string => {
   const condition = conditionOf(object, type);
   return condition === undefined
     ? `no condition ${type}`
@@ -90,52 +90,52 @@ export const said = (object: Conditioned, type: string): string => {
 };
 
 /** Waits until the EtcdCluster is Ready at its current generation and all replicas are ready endpoints. */
-export const ready = (place: Place, name: string, patience: Patience = {}): Promise<Stored<EtcdCluster>> =>
+export const ready = (ns: TestNamespace, name: string, options: WaitOptions = {}): Promise<Stored<EtcdCluster>> =>
   eventually(
-    `EtcdCluster ${place.namespace}/${name} is ready`,
+    `EtcdCluster ${ns.namespace}/${name} is ready`,
     async () => {
-      const found = await clusterIn(place, name);
+      const found = await getCluster(ns, name);
       const { status, spec, metadata } = found;
       if (status?.observedGeneration !== metadata.generation) {
         notYet(`observedGeneration is ${status?.observedGeneration}, generation ${metadata.generation}`);
       }
       if (conditionOf(found, 'Ready')?.status !== 'True')
-        notYet(`${said(found, 'Ready')}, ${said(found, 'Progressing')}`);
-      const open = await openPods(place, name);
+        notYet(`${formatCondition(found, 'Ready')}, ${formatCondition(found, 'Progressing')}`);
+      const open = await readyEndpointPods(ns, name);
       if (open.length !== spec.replicas) notYet(`${open.length} of ${spec.replicas} Pods are ready endpoints`);
       return found;
     },
-    { deadlineMs: 90_000, ...patience },
+    { deadlineMs: 90_000, ...options },
   );
 
 /** Waits for a condition of an EtcdCluster, EtcdQuorum or EtcdMember, optionally matching its reason and message. */
 export const condition = (
-  what: () => Promise<Conditioned>,
+  what: () => Promise<HasConditions>,
   type: string,
-  wanted: { readonly status?: string; readonly reason?: Reason | readonly Reason[]; readonly words?: RegExp },
-  patience: Patience = {},
+  expected: { readonly status?: string; readonly reason?: Reason | readonly Reason[]; readonly pattern?: RegExp },
+  options: WaitOptions = {},
 ): Promise<EtcdClusterCondition> =>
   eventually(
-    `condition ${type} is ${JSON.stringify({ ...wanted, words: wanted.words?.source })}`,
+    `condition ${type} is ${JSON.stringify({ ...expected, pattern: expected.pattern?.source })}`,
     async () => {
       const object = await what();
       const found = conditionOf(object, type);
-      const reasons = [wanted.reason ?? []].flat();
+      const reasons = [expected.reason ?? []].flat();
       if (
         found === undefined ||
-        (wanted.status !== undefined && found.status !== wanted.status) ||
+        (expected.status !== undefined && found.status !== expected.status) ||
         (reasons.length > 0 && !reasons.includes(found.reason as Reason)) ||
-        (wanted.words !== undefined && !wanted.words.test(found.message ?? ''))
+        (expected.pattern !== undefined && !expected.pattern.test(found.message ?? ''))
       ) {
-        return notYet(said(object, type));
+        return notYet(formatCondition(object, type));
       }
       return found;
     },
-    patience,
+    options,
   );
 
 /** All objects that belong to the EtcdCluster with this name, except retained volumes, which have a different label. */
-export const leftovers = async (place: Place, name: string): Promise<string[]> => {
+export const leftovers = async (ns: TestNamespace, name: string): Promise<string[]> => {
   const labelled = await Promise.all(
     [
       allKinds.pods,
@@ -146,26 +146,22 @@ export const leftovers = async (place: Place, name: string): Promise<string[]> =
       allKinds.endpointslices,
       allKinds.secrets,
     ].map(async (kind) =>
-      (await place.list(kind as Resource, clusterSelector(name))).map((object) => [kind, object] as const),
+      (await ns.list(kind as Resource, clusterSelector(name))).map((object) => [kind, object] as const),
     ),
   );
-  const own = await Promise.all([
-    place.get(allKinds.etcdclusters, name),
-    place.get(quorums, name),
-    membersOf(place, name),
-  ]);
+  const own = await Promise.all([ns.get(allKinds.etcdclusters, name), ns.get(quorums, name), membersOf(ns, name)]);
   return [
     ...labelled.flat().map(([{ kind }, { metadata }]) => `${kind} ${metadata.name}`),
     ...own.flat().flatMap((object) => (object === undefined ? [] : [`${object.kind} ${object.metadata.name}`])),
   ];
 };
 
-export const nothingLeft = (place: Place, name: string, patience: Patience = {}): Promise<void> =>
+export const waitForCleanup = (ns: TestNamespace, name: string, options: WaitOptions = {}): Promise<void> =>
   eventually(
-    `all objects of ${place.namespace}/${name} are deleted`,
+    `all objects of ${ns.namespace}/${name} are deleted`,
     async () => {
-      const left = await leftovers(place, name);
+      const left = await leftovers(ns, name);
       if (left.length > 0) notYet(`remaining: ${left.join(', ')}`);
     },
-    patience,
+    options,
   );

@@ -1,7 +1,7 @@
 /** Polling helpers for asynchronous changes in the cluster. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-export type Patience = {
+export type WaitOptions = {
   /** Timeout in milliseconds. Defaults to one minute. */
   readonly deadlineMs?: number;
   /** Polling interval. By default it doubles after three seconds, because polling takes CPU time from the cluster. */
@@ -21,15 +21,19 @@ export const notYet = (why: string): never => {
  * Calls `probe` until it succeeds, and returns its result.
  * @throws after the deadline, with `what` and the last error
  */
-export const eventually = async <T>(what: string, probe: () => Promise<T> | T, patience: Patience = {}): Promise<T> => {
-  const { deadlineMs = 60_000, everyMs } = patience;
+export const eventually = async <T>(
+  what: string,
+  probe: () => Promise<T> | T,
+  options: WaitOptions = {},
+): Promise<T> => {
+  const { deadlineMs = 60_000, everyMs } = options;
   const began = performance.now();
-  const giveUp = began + deadlineMs;
+  const deadline = began + deadlineMs;
   for (;;) {
     try {
       return await probe();
     } catch (error) {
-      if (performance.now() > giveUp) {
+      if (performance.now() > deadline) {
         const why = error instanceof Error ? error.message : String(error);
         throw new Error(
           `timed out after ${Math.round(deadlineMs / 1000)} s waiting until ${what}; last error: ${why}`,

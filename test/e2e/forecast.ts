@@ -3,15 +3,18 @@ import { join } from 'node:path';
 import type { ClusterForecast } from '../../kubectl/cluster/forecast.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { run } from '../../scripts/lib/command.ts';
-import type { Place } from './place.ts';
+import type { TestNamespace } from './namespace.ts';
 
-const program = join(import.meta.dirname, '../../kubectl/main.ts');
+const pluginEntry = join(import.meta.dirname, '../../kubectl/main.ts');
 
 /** Throws CommandFailed with exit code 2 if the edit would be rejected. */
-export const forecast = async ({ cluster, namespace }: Place, edited: KubeObject): Promise<ClusterForecast> => {
-  const words = ['plan', '-f', '-', '-o', 'json', '-n', namespace];
-  const said = await run([process.execPath, program, ...words], { input: JSON.stringify(edited), env: cluster.env });
-  return JSON.parse(said) as ClusterForecast;
+export const forecast = async ({ cluster, namespace }: TestNamespace, edited: KubeObject): Promise<ClusterForecast> => {
+  const args = ['plan', '-f', '-', '-o', 'json', '-n', namespace];
+  const output = await run([process.execPath, pluginEntry, ...args], {
+    input: JSON.stringify(edited),
+    env: cluster.env,
+  });
+  return JSON.parse(output) as ClusterForecast;
 };
 
 /** The members that would restart, in order. */

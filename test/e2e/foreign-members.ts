@@ -7,7 +7,7 @@ import { API_VERSION, GROUP, LABELS, PORTS, ROLE_VOTER } from '../../api/names.t
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { VERSION } from './etcd-cluster.ts';
-import { allKinds, type Place, restrictedContainer, restrictedPod } from './place.ts';
+import { allKinds, restrictedContainer, restrictedPod, type TestNamespace } from './namespace.ts';
 
 const FINALIZER = `${GROUP}/member-cleanup`;
 const TOKENS = ['bq7zk', 'n4dwp', 'x7k2p'];
@@ -41,7 +41,7 @@ const service = (cluster: string, owner: Owner, headless: boolean): KubeObject =
     },
   }) as KubeObject;
 
-const etcdOf = (cluster: string, namespace: string, member: string): string[] => {
+const etcdCommand = (cluster: string, namespace: string, member: string): string[] => {
   const at = (name: string, port: number): string => `http://${name}.${cluster}.${namespace}.svc:${port}`;
   return [
     'etcd',
@@ -59,9 +59,13 @@ const etcdOf = (cluster: string, namespace: string, member: string): string[] =>
 };
 
 /** Creates the members for an existing EtcdCluster, and returns the Pod names. */
-export const foreignMembers = async (place: Place, cluster: string, owner: Owner): Promise<readonly string[]> => {
+export const createForeignMembers = async (
+  ns: TestNamespace,
+  cluster: string,
+  owner: Owner,
+): Promise<readonly string[]> => {
   const names = TOKENS.map((token) => `${cluster}-${token}`);
-  await place.apply(service(cluster, owner, true), service(cluster, owner, false));
+  await ns.apply(service(cluster, owner, true), service(cluster, owner, false));
   for (const name of names) {
     const labels = { ...labelsOf(cluster), 'app.kubernetes.io/component': name };
     const slot = {
@@ -78,10 +82,10 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
     };
     // The other operator would have created it before ours was installed. Our admission policy now lets only Crossplane
     // create one.
-    await place.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) });
-    const member = await place.get(allKinds.etcdmembers, name);
+    await ns.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) });
+    const member = await ns.get(allKinds.etcdmembers, name);
     const ownerReferences = ownedBy({ kind: 'EtcdMember', name, uid: member?.metadata.uid ?? '' });
-    await place.apply(
+    await ns.apply(
       {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -101,7 +105,7 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
             {
               name: 'etcd',
               image: `quay.io/coreos/etcd:v${VERSION}`,
-              command: etcdOf(cluster, place.namespace, name),
+              command: etcdCommand(cluster, ns.namespace, name),
               resources: { requests: { cpu: '100m' } },
               readinessProbe: { httpGet: { path: '/health', port: PORTS.metrics }, periodSeconds: 1 },
               securityContext: restrictedContainer,
@@ -117,8 +121,8 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
 };
 
 /** Removes the finalizers, as the other operator would when a member is deleted. */
-export const letGo = async (place: Place, names: readonly string[]): Promise<void> => {
+export const removeFinalizers = async (ns: TestNamespace, names: readonly string[]): Promise<void> => {
   for (const name of names) {
-    await place.kubectl(['patch', 'etcdmember', name, '--type=merge', '-p', '{"metadata":{"finalizers":null}}']);
+    await ns.kubectl(['patch', 'etcdmember', name, '--type=merge', '-p', '{"metadata":{"finalizers":null}}']);
   }
 };

@@ -1,7 +1,7 @@
 /** Records every change to a set of objects with a watch, because polling could miss changes. */
 import { isKubeError, type Kube, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
 
-export type Happening<T extends KubeObject> = {
+export type RecordedEvent<T extends KubeObject> = {
   readonly type: 'PRESENT' | 'ADDED' | 'MODIFIED' | 'DELETED';
   readonly object: Stored<T>;
   /** Milliseconds since the recording started. */
@@ -9,29 +9,29 @@ export type Happening<T extends KubeObject> = {
 };
 
 export type History<T extends KubeObject> = AsyncDisposable & {
-  readonly happenings: readonly Happening<T>[];
+  readonly events: readonly RecordedEvent<T>[];
   /** How often the watch had to relist. Changes in between are lost, so a test that needs all of them must assert 0. */
   readonly gaps: () => number;
   stop(): Promise<void>;
 };
 
-export const follow = async <T extends KubeObject>(
+export const recordHistory = async <T extends KubeObject>(
   kube: Kube,
   resource: Resource<T>,
   selection: { readonly namespace: string; readonly labelSelector?: string },
-  onHappening?: (happening: Happening<T>) => void,
+  onEvent?: (recordedEvent: RecordedEvent<T>) => void,
 ): Promise<History<T>> => {
   const began = performance.now();
-  const happenings: Happening<T>[] = [];
+  const recorded: RecordedEvent<T>[] = [];
   const stopping = new AbortController();
   let gaps = 0;
-  const note = (type: Happening<T>['type'], object: Stored<T>): void => {
-    const happening = { type, object, atMs: performance.now() - began };
-    happenings.push(happening);
-    onHappening?.(happening);
+  const record = (type: RecordedEvent<T>['type'], object: Stored<T>): void => {
+    const recordedEvent = { type, object, atMs: performance.now() - began };
+    recorded.push(recordedEvent);
+    onEvent?.(recordedEvent);
   };
   const first = await kube.list(resource, selection);
-  for (const item of first.items) note('PRESENT', item);
+  for (const item of first.items) record('PRESENT', item);
 
   const run = async (): Promise<void> => {
     let { resourceVersion } = first;
@@ -48,7 +48,7 @@ export const follow = async <T extends KubeObject>(
           if (event.type === 'BOOKMARK') resourceVersion = event.resourceVersion;
           else {
             resourceVersion = event.object.metadata.resourceVersion;
-            note(event.type, event.object);
+            record(event.type, event.object);
           }
         }
       } catch (error) {
@@ -58,9 +58,9 @@ export const follow = async <T extends KubeObject>(
         try {
           const again = await kube.list(resource, selection);
           resourceVersion = again.resourceVersion;
-          for (const item of again.items) note('PRESENT', item);
-        } catch (unanswered) {
-          if (!isKubeError(unanswered)) throw unanswered;
+          for (const item of again.items) record('PRESENT', item);
+        } catch (listError) {
+          if (!isKubeError(listError)) throw listError;
           await new Promise((resolve) => setTimeout(resolve, 250));
         }
       }
@@ -71,5 +71,5 @@ export const follow = async <T extends KubeObject>(
     stopping.abort();
     await running;
   };
-  return { happenings, gaps: () => gaps, stop, [Symbol.asyncDispose]: stop };
+  return { events: recorded, gaps: () => gaps, stop, [Symbol.asyncDispose]: stop };
 };

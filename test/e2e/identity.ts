@@ -6,33 +6,33 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { PORTS } from '../../api/names.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
-import { clusterIn, podsOf, quorumIn } from './etcd-cluster.ts';
-import { eventually, notYet, type Patience } from './eventually.ts';
-import type { Place } from './place.ts';
+import { getCluster, getQuorum, podsOf } from './etcd-cluster.ts';
+import { eventually, notYet, type WaitOptions } from './eventually.ts';
+import type { TestNamespace } from './namespace.ts';
 
 const DEADLINE_MS = 3_000;
 
 /** Calls etcd's JSON gateway: directly on the local cluster, and through the API server's proxy on any other. */
-export const askMember = async <T>(
-  place: Place,
+export const callGateway = async <T>(
+  ns: TestNamespace,
   pod: { readonly name: string; readonly ip: string },
   path: string,
   body: unknown,
   deadlineMs = DEADLINE_MS,
 ): Promise<T> => {
-  if (!place.cluster.local) return askThroughApiServer<T>(place, pod.name, path, body, deadlineMs);
-  const answer = await fetch(`http://${pod.ip}:${PORTS.client}${path}`, {
+  if (!ns.cluster.local) return callThroughApiServer<T>(ns, pod.name, path, body, deadlineMs);
+  const response = await fetch(`http://${pod.ip}:${PORTS.client}${path}`, {
     method: 'POST',
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(deadlineMs),
   });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(`${pod.name} ${path}: ${answer.status} ${text.slice(0, 300)}`);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${pod.name} ${path}: ${response.status} ${text.slice(0, 300)}`);
   return JSON.parse(text) as T;
 };
 
-const askThroughApiServer = async <T>(
-  { cluster, namespace }: Place,
+const callThroughApiServer = async <T>(
+  { cluster, namespace }: TestNamespace,
   pod: string,
   path: string,
   body: unknown,
@@ -68,7 +68,7 @@ const askThroughApiServer = async <T>(
 /** The gateway returns IDs in decimal, whereas etcdctl and our API use hexadecimal. */
 const hex = (decimal: string | undefined): string => BigInt(decimal ?? '0').toString(16);
 
-export type Self = {
+export type MemberStatus = {
   readonly pod: string;
   readonly clusterID: string;
   readonly memberID: string;
@@ -78,18 +78,18 @@ export type Self = {
   readonly version: string;
 };
 
-export type Listed = { readonly id: string; readonly name: string; readonly isLearner: boolean };
+export type ListedMember = { readonly id: string; readonly name: string; readonly isLearner: boolean };
 
-export const selfOf = async (
-  place: Place,
+export const fetchMemberStatus = async (
+  ns: TestNamespace,
   pod: { name: string; ip: string },
   deadlineMs = DEADLINE_MS,
-): Promise<Self> => {
-  const { header, leader, version } = await askMember<{
+): Promise<MemberStatus> => {
+  const { header, leader, version } = await callGateway<{
     header: { cluster_id: string; member_id: string; revision?: string };
     leader?: string;
     version: string;
-  }>(place, pod, '/v3/maintenance/status', {}, deadlineMs);
+  }>(ns, pod, '/v3/maintenance/status', {}, deadlineMs);
   return {
     pod: pod.name,
     clusterID: hex(header.cluster_id),
@@ -101,13 +101,13 @@ export const selfOf = async (
 };
 
 /** The linearizable member list from this member. */
-export const listOf = async (
-  place: Place,
+export const fetchMemberList = async (
+  ns: TestNamespace,
   pod: { name: string; ip: string },
   deadlineMs = DEADLINE_MS,
-): Promise<readonly Listed[]> => {
-  const { members } = await askMember<{ members: { ID: string; name?: string; isLearner?: boolean }[] }>(
-    place,
+): Promise<readonly ListedMember[]> => {
+  const { members } = await callGateway<{ members: { ID: string; name?: string; isLearner?: boolean }[] }>(
+    ns,
     pod,
     '/v3/cluster/member/list',
     { linearizable: true },
@@ -130,69 +130,74 @@ export type Identity = { readonly clusterID: string; readonly members: ReadonlyM
  * EtcdCluster and EtcdQuorum report that ID.
  * @returns the cluster ID, and the member IDs by Pod name
  */
-export const oneCluster = (place: Place, name: string, size: number, patience: Patience = {}): Promise<Identity> =>
+export const assertSingleCluster = (
+  ns: TestNamespace,
+  name: string,
+  size: number,
+  options: WaitOptions = {},
+): Promise<Identity> =>
   // Retries, because a member that has just become ready may briefly have a stale list. Two clusters never pass this
   // check.
   eventually(
     `${name} is one cluster of ${size}`,
     async () => {
-      const pods = reachable(await podsOf(place, name));
+      const pods = reachable(await podsOf(ns, name));
       assert.equal(pods.length, size, 'Pods with an address');
-      const selves = await Promise.all(pods.map((pod) => selfOf(place, pod)));
-      const lists = await Promise.all(pods.map((pod) => listOf(place, pod)));
-      const clusterIDs = [...new Set(selves.map(({ clusterID }) => clusterID))];
+      const statuses = await Promise.all(pods.map((pod) => fetchMemberStatus(ns, pod)));
+      const lists = await Promise.all(pods.map((pod) => fetchMemberList(ns, pod)));
+      const clusterIDs = [...new Set(statuses.map(({ clusterID }) => clusterID))];
       assert.equal(clusterIDs.length, 1, `one cluster ID, found ${clusterIDs.join(', ')}`);
       const [clusterID = ''] = clusterIDs;
       for (const list of lists) assert.deepEqual(list, lists[0], 'every member has the same list');
       assert.deepEqual(
         lists[0]?.map(({ id }) => id),
-        selves.map(({ memberID }) => memberID).toSorted(),
+        statuses.map(({ memberID }) => memberID).toSorted(),
         'etcd lists exactly the running members',
       );
       assert.equal(lists[0]?.filter(({ isLearner }) => isLearner).length, 0, 'learners');
       assert.ok(
-        selves.every(({ leaderID }) => leaderID !== '0' && leaderID === selves[0]?.leaderID),
+        statuses.every(({ leaderID }) => leaderID !== '0' && leaderID === statuses[0]?.leaderID),
         'all members have the same leader',
       );
-      assert.equal((await clusterIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdCluster');
-      assert.equal((await quorumIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdQuorum');
-      return { clusterID, members: new Map(selves.map(({ pod, memberID }) => [pod, memberID])) };
+      assert.equal((await getCluster(ns, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdCluster');
+      assert.equal((await getQuorum(ns, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdQuorum');
+      return { clusterID, members: new Map(statuses.map(({ pod, memberID }) => [pod, memberID])) };
     },
-    { deadlineMs: 20_000, everyMs: 300, ...patience },
+    { deadlineMs: 20_000, everyMs: 300, ...options },
   );
 
-export type MembershipSeen = AsyncDisposable & {
+export type MembershipWatch = AsyncDisposable & {
   /** The number of successful samples, so that a test can show that it observed something. */
-  looks(): number;
-  mostLearners(): number;
+  samples(): number;
+  maxLearners(): number;
   /** All cluster IDs that members have reported. */
   clusterIDs(): readonly string[];
 };
 
 /** Polls all Pods of the cluster for their cluster ID and member list. */
-export const watchMembership = (place: Place, name: string): MembershipSeen => {
+export const watchMembership = (ns: TestNamespace, name: string): MembershipWatch => {
   const clusterIDs = new Set<string>();
-  let looks = 0;
-  let mostLearners = 0;
+  let samples = 0;
+  let maxLearners = 0;
   let stopped = false;
-  const look = async (pod: { name: string; ip: string }): Promise<void> => {
-    clusterIDs.add((await selfOf(place, pod, 500)).clusterID);
-    const learners = (await listOf(place, pod, 500)).filter(({ isLearner }) => isLearner).length;
-    mostLearners = Math.max(mostLearners, learners);
-    looks += 1;
+  const sample = async (pod: { name: string; ip: string }): Promise<void> => {
+    clusterIDs.add((await fetchMemberStatus(ns, pod, 500)).clusterID);
+    const learners = (await fetchMemberList(ns, pod, 500)).filter(({ isLearner }) => isLearner).length;
+    maxLearners = Math.max(maxLearners, learners);
+    samples += 1;
   };
   const run = async (): Promise<void> => {
     while (!stopped) {
-      const pods = reachable(await podsOf(place, name).catch(() => []));
+      const pods = reachable(await podsOf(ns, name).catch(() => []));
       // Ignore errors, because learners and members that are starting or stopping do not respond.
-      await Promise.all(pods.map((pod) => look(pod).catch(() => undefined)));
+      await Promise.all(pods.map((pod) => sample(pod).catch(() => undefined)));
       await pause(150);
     }
   };
   const running = run();
   return {
-    looks: () => looks,
-    mostLearners: () => mostLearners,
+    samples: () => samples,
+    maxLearners: () => maxLearners,
     clusterIDs: () => [...clusterIDs],
     [Symbol.asyncDispose]: async () => {
       stopped = true;
@@ -202,12 +207,15 @@ export const watchMembership = (place: Place, name: string): MembershipSeen => {
 };
 
 /** The EtcdMember names of the leader and of one follower. */
-export const leaderAndFollower = async (place: Place, name: string): Promise<{ leader: string; follower: string }> => {
-  const pods = await podsOf(place, name);
-  const selves = await Promise.all(reachable(pods).map((pod) => selfOf(place, pod)));
+export const leaderAndFollower = async (
+  ns: TestNamespace,
+  name: string,
+): Promise<{ leader: string; follower: string }> => {
+  const pods = await podsOf(ns, name);
+  const statuses = await Promise.all(reachable(pods).map((pod) => fetchMemberStatus(ns, pod)));
   const slot = (pod: string | undefined): string | undefined => pod?.slice(0, pod.lastIndexOf('-'));
-  const leader = slot(selves.find(({ memberID, leaderID }) => memberID === leaderID)?.pod);
-  const follower = slot(selves.find(({ memberID, leaderID }) => memberID !== leaderID)?.pod);
+  const leader = slot(statuses.find(({ memberID, leaderID }) => memberID === leaderID)?.pod);
+  const follower = slot(statuses.find(({ memberID, leaderID }) => memberID !== leaderID)?.pod);
   return {
     leader: leader ?? notYet('no member is the leader'),
     follower: follower ?? notYet('no member is a follower'),

@@ -1,7 +1,7 @@
 /** cert-manager issuers for tests. */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { intermediateAuthority, tlsSecret } from './own-secrets.ts';
+import { createIntermediateCa, tlsSecret } from './own-secrets.ts';
 
 /** A CA in this namespace and an issuer that uses it, as in cert-manager's documentation. */
 export const issuers = (name: string): KubeObject[] =>
@@ -32,7 +32,7 @@ export const issuers = (name: string): KubeObject[] =>
  */
 export const intermediateIssuer = (name: string): KubeObject[] =>
   [
-    tlsSecret(`${name}-ca`, intermediateAuthority(name), undefined),
+    tlsSecret(`${name}-ca`, createIntermediateCa(name), undefined),
     {
       apiVersion: 'cert-manager.io/v1',
       kind: 'Issuer',

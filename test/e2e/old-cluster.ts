@@ -5,10 +5,10 @@
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { PodSpec, Service } from 'kubernetes-types/core/v1.js';
 import { PORTS, type Scheme } from '../../api/names.ts';
-import { type Place, restrictedContainer, restrictedPod } from './place.ts';
+import { restrictedContainer, restrictedPod, type TestNamespace } from './namespace.ts';
 
 /** Variations that charts and other operators use. */
-export type Shape = {
+export type OldClusterOptions = {
   readonly replicas?: number;
   readonly headless?: string;
   /** The domain after the Pod name in URLs. Defaults to the name of the headless Service. */
@@ -24,7 +24,7 @@ export type Shape = {
 
 const commandOf = (
   name: string,
-  { replicas = 3, headless = name, domain = headless, clients = 'http', peers = 'http', flags = [] }: Shape,
+  { replicas = 3, headless = name, domain = headless, clients = 'http', peers = 'http', flags = [] }: OldClusterOptions,
 ): string[] => [
   'etcd',
   '--name=$(NAME)',
@@ -39,14 +39,14 @@ const commandOf = (
   ...flags,
 ];
 
-const podOf = (name: string, version: string, { secrets = [], ...shape }: Shape): PodSpec => ({
+const podOf = (name: string, version: string, { secrets = [], ...options }: OldClusterOptions): PodSpec => ({
   automountServiceAccountToken: false,
   securityContext: restrictedPod,
   containers: [
     {
       name: 'etcd',
       image: `quay.io/coreos/etcd:v${version}`,
-      command: commandOf(name, shape),
+      command: commandOf(name, options),
       env: [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
       // The same request as new members have. Without it, old members are starved of CPU on a busy machine.
       resources: { requests: { cpu: '100m' } },
@@ -58,8 +58,13 @@ const podOf = (name: string, version: string, { secrets = [], ...shape }: Shape)
   volumes: secrets.map((secretName) => ({ name: secretName, secret: { secretName } })),
 });
 
-export const oldCluster = async (place: Place, name: string, version: string, shape: Shape = {}): Promise<void> => {
-  const { replicas = 3, headless = name, labels = {} } = shape;
+export const oldCluster = async (
+  ns: TestNamespace,
+  name: string,
+  version: string,
+  options: OldClusterOptions = {},
+): Promise<void> => {
+  const { replicas = 3, headless = name, labels = {} } = options;
   const app = { app: name };
   const service = (serviceName: string, spec: Service['spec']): Service => ({
     apiVersion: 'v1',
@@ -76,7 +81,7 @@ export const oldCluster = async (place: Place, name: string, version: string, sh
       serviceName: headless,
       podManagementPolicy: 'Parallel',
       selector: { matchLabels: app },
-      template: { metadata: { labels: app }, spec: podOf(name, version, shape) },
+      template: { metadata: { labels: app }, spec: podOf(name, version, options) },
       volumeClaimTemplates: [
         {
           metadata: { name: 'data' },
@@ -85,10 +90,10 @@ export const oldCluster = async (place: Place, name: string, version: string, sh
       ],
     },
   };
-  await place.apply(
+  await ns.apply(
     service(headless, { clusterIP: 'None', publishNotReadyAddresses: true }),
     service(`${name}-client`, {}),
     etcd,
   );
-  await place.kubectl(['rollout', 'status', `statefulset/${name}`, '--timeout=300s'], { timeoutMs: 310_000 });
+  await ns.kubectl(['rollout', 'status', `statefulset/${name}`, '--timeout=300s'], { timeoutMs: 310_000 });
 };

@@ -2,7 +2,7 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, peerServiceName } from '../../api/names.ts';
 import {
-  type Authority,
+  type CertificateAuthority,
   CLIENT_AUTH,
   type Identity,
   issue,
@@ -11,11 +11,11 @@ import {
 
 const DAY = 24 * 3_600_000;
 
-export const authority = (subject: string): Authority => issue({ subject, authority: true, notAfter: 3650 * DAY });
+export const createCa = (subject: string): CertificateAuthority => issue({ subject, isCA: true, notAfter: 3650 * DAY });
 
 /** A CA whose root is kept offline and appears in no Secret. */
-export const intermediateAuthority = (subject: string): Authority =>
-  issue({ subject, issuer: authority(`root of ${subject}`), authority: true, notAfter: 3650 * DAY });
+export const createIntermediateCa = (subject: string): CertificateAuthority =>
+  issue({ subject, issuer: createCa(`root of ${subject}`), isCA: true, notAfter: 3650 * DAY });
 
 export type Names = { readonly cluster: string; readonly namespace: string };
 
@@ -29,7 +29,7 @@ export const peerNames = ({ cluster, namespace }: Names): string[] => [
   `${peerServiceName(cluster)}.${namespace}.svc`,
 ];
 
-export type Change = {
+export type CertificateOverrides = {
   readonly dnsNames?: string[];
   readonly usages?: string[];
   readonly commonName?: string;
@@ -37,28 +37,32 @@ export type Change = {
   readonly notAfter?: number;
 };
 
-export const serverIdentity = (issuer: Authority, of: Names, change: Change = {}): Identity =>
+export const serverIdentity = (
+  issuer: CertificateAuthority,
+  of: Names,
+  overrides: CertificateOverrides = {},
+): Identity =>
   issue({
     subject: 'server',
     issuer,
     usages: [SERVER_AUTH, CLIENT_AUTH],
     dnsNames: serverNames(of),
     notAfter: 365 * DAY,
-    ...change,
+    ...overrides,
   });
 
-export const peerIdentity = (issuer: Authority, of: Names, change: Change = {}): Identity =>
+export const peerIdentity = (issuer: CertificateAuthority, of: Names, overrides: CertificateOverrides = {}): Identity =>
   issue({
     subject: 'peer',
     issuer,
     usages: [SERVER_AUTH, CLIENT_AUTH],
     dnsNames: peerNames(of),
     notAfter: 365 * DAY,
-    ...change,
+    ...overrides,
   });
 
-export const clientIdentity = (issuer: Authority, change: Change = {}): Identity =>
-  issue({ subject: 'operator', issuer, usages: [CLIENT_AUTH], notAfter: 365 * DAY, ...change });
+export const clientIdentity = (issuer: CertificateAuthority, overrides: CertificateOverrides = {}): Identity =>
+  issue({ subject: 'operator', issuer, usages: [CLIENT_AUTH], notAfter: 365 * DAY, ...overrides });
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

@@ -2,17 +2,17 @@
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import type { Place } from './place.ts';
+import type { TestNamespace } from './namespace.ts';
 
 /** Applies a policy that matches only this namespace, since other tests run concurrently. */
-export const applyPolicy = (place: Place, spec: Partial<EtcdPolicy['spec']>): Promise<void> =>
-  place.apply({
+export const applyPolicy = (ns: TestNamespace, spec: Partial<EtcdPolicy['spec']>): Promise<void> =>
+  ns.apply({
     apiVersion: API_VERSION,
     kind: 'EtcdPolicy',
-    metadata: { name: place.namespace },
+    metadata: { name: ns.namespace },
     spec: {
       mode: 'Enforce',
-      match: { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': place.namespace } } },
+      match: { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': ns.namespace } } },
       ...spec,
     },
   } as unknown as KubeObject);

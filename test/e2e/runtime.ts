@@ -53,7 +53,7 @@ const scaleRuntime = async (cluster: Cluster, replicas: number): Promise<void> =
 };
 
 /** The complete logs of the currently running controllers. */
-export const wholeRuntimeLog = async (cluster: Cluster): Promise<string> => {
+export const fullRuntimeLog = async (cluster: Cluster): Promise<string> => {
   const file = hostRuntimeLog ?? ownLog();
   return file === undefined
     ? cluster.kubectl(
@@ -78,13 +78,13 @@ export const runtimeMetrics = async (cluster: Cluster): Promise<ReadonlyMap<stri
 
 /** Stops the controller, runs `body`, and starts the controller again. */
 export const withoutRuntime = async (cluster: Cluster, body: () => Promise<void>): Promise<void> => {
-  const [program, ...first] = ownControl()?.split(' ') ?? [];
-  if (program !== undefined) {
-    await run([program, ...first, 'stop'], { timeoutMs: 60_000 });
+  const [command, ...first] = ownControl()?.split(' ') ?? [];
+  if (command !== undefined) {
+    await run([command, ...first, 'stop'], { timeoutMs: 60_000 });
     try {
       await body();
     } finally {
-      await run([program, ...first, 'start'], { timeoutMs: 120_000 });
+      await run([command, ...first, 'start'], { timeoutMs: 120_000 });
     }
     return;
   }
@@ -100,11 +100,11 @@ export const withoutRuntime = async (cluster: Cluster, body: () => Promise<void>
 };
 
 /** Writes a kubeconfig for the controller's ServiceAccount. */
-export const runtimeKubeconfig = async (cluster: Cluster, folder: string): Promise<string> => {
+export const runtimeKubeconfig = async (cluster: Cluster, directory: string): Promise<string> => {
   const token = await cluster.kubectl(['-n', systemNamespace, 'create', 'token', runtimeName, '--duration=1h']);
   const config = parse(await readFile(cluster.kubeconfigPath, 'utf8')) as { users: { name: string; user: unknown }[] };
   for (const entry of config.users) entry.user = { token: token.trim() };
-  const file = join(folder, 'kubeconfig');
+  const file = join(directory, 'kubeconfig');
   await writeFile(file, stringify(config), { mode: 0o600 });
   return file;
 };
@@ -169,22 +169,22 @@ export const hostRuntime = async (
       },
     );
   };
-  const end = async (signal: 'SIGKILL' | 'SIGTERM'): Promise<void> => {
+  const terminate = async (signal: 'SIGKILL' | 'SIGTERM'): Promise<void> => {
     const process_ = child;
     if (process_ === undefined || process_.exitCode !== null || process_.signalCode !== null) return;
-    const ended = new Promise((resolve) => process_.once('exit', resolve));
+    const exited = new Promise((resolve) => process_.once('exit', resolve));
     process_.kill(signal);
-    await ended;
+    await exited;
   };
   start();
   return {
     kill: async () => {
-      await end('SIGKILL');
+      await terminate('SIGKILL');
       start();
     },
     starts: () => starts,
     stop: async () => {
-      await end('SIGTERM');
+      await terminate('SIGTERM');
       hostRuntimeLog = undefined;
     },
   };

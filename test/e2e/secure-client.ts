@@ -5,7 +5,7 @@ import type { Pod, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, PORTS } from '../../api/names.ts';
 import { VERSION } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
-import { allKinds, type Place } from './place.ts';
+import { allKinds, type TestNamespace } from './namespace.ts';
 
 export type Flags = {
   /** The Secret whose `ca.crt` signed the members' certificates. Without it, the client connects in plaintext. */
@@ -17,7 +17,13 @@ export type Flags = {
 };
 
 /** A Pod that runs etcdctl with these arguments. */
-export const etcdctlPod = (place: Place, cluster: string, name: string, flags: Flags, args: readonly string[]): Pod => {
+export const etcdctlPod = (
+  ns: TestNamespace,
+  cluster: string,
+  name: string,
+  flags: Flags,
+  args: readonly string[],
+): Pod => {
   const mounts = [
     ...(flags.ca === undefined ? [] : [['ca', flags.ca] as const]),
     ...(flags.certificate === undefined ? [] : [['own', flags.certificate] as const]),
@@ -47,7 +53,7 @@ export const etcdctlPod = (place: Place, cluster: string, name: string, flags: F
           env: [
             {
               name: 'ETCDCTL_ENDPOINTS',
-              value: `${scheme}://${clientServiceName(cluster)}.${place.namespace}.svc:${PORTS.client}`,
+              value: `${scheme}://${clientServiceName(cluster)}.${ns.namespace}.svc:${PORTS.client}`,
             },
             ...(flags.ca === undefined ? [] : [{ name: 'ETCDCTL_CACERT', value: '/tls/ca/ca.crt' }]),
             ...(flags.certificate === undefined
@@ -77,20 +83,20 @@ export const etcdctlPod = (place: Place, cluster: string, name: string, flags: F
 
 /** Returns etcdctl's output, including errors, and whether it succeeded. */
 export const secureEtcdctl = async (
-  place: Place,
+  ns: TestNamespace,
   cluster: string,
   flags: Flags,
   ...args: readonly string[]
 ): Promise<{ readonly ok: boolean; readonly text: string }> => {
   const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
-  await place.apply(etcdctlPod(place, cluster, name, flags, args));
+  await ns.apply(etcdctlPod(ns, cluster, name, flags, args));
   const phase = await eventually(
     `etcdctl ${args.join(' ')} has exited`,
     async () => {
-      const now = (await place.get(allKinds.pods, name))?.status?.phase;
+      const now = (await ns.get(allKinds.pods, name))?.status?.phase;
       return now === 'Succeeded' || now === 'Failed' ? now : notYet(`its Pod is ${now}`);
     },
     { deadlineMs: 60_000 },
   );
-  return { ok: phase === 'Succeeded', text: await place.kubectl(['logs', name]) };
+  return { ok: phase === 'Succeeded', text: await ns.kubectl(['logs', name]) };
 };

@@ -4,25 +4,25 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect as tlsConnect } from 'node:tls';
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { clientServiceName, connectionName, PORTS, TLS_FILES } from '../../api/names.ts';
+import { clientServiceName, connectionConfigMapName, PORTS, TLS_FILES } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { EtcdError, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../runtime/ports/secrets.ts';
-import { membersBehind, type Written } from './client.ts';
+import { type WriteStats, watchReadyEndpoints } from './client.ts';
 import { eventually, notYet } from './eventually.ts';
-import { allKinds, type Place } from './place.ts';
+import { allKinds, type TestNamespace } from './namespace.ts';
 
 /** How a client connects: with these certificates, or in plaintext if `undefined`. */
-export type Way = EtcdTls | undefined;
+export type Transport = EtcdTls | undefined;
 
 export type SecureTraffic = AsyncDisposable & {
-  sofar(): SecurelyWritten;
+  stats(): SecureWriteStats;
   /** Stops the traffic and checks all acknowledged writes with linearizable reads. */
-  stop(): Promise<SecurelyWritten & { readonly lost: readonly string[] }>;
+  stop(): Promise<SecureWriteStats & { readonly lost: readonly string[] }>;
 };
 
-export type SecurelyWritten = Written & {
+export type SecureWriteStats = WriteStats & {
   /**
    * The number of failed attempts by reason. A request may need several, because etcd clients fail over to the next
    * member.
@@ -35,24 +35,24 @@ export type SecurelyWritten = Written & {
 
 export type SecureOptions = {
   /** Returns the transports in the order that the client tries them. Called again for each attempt. */
-  readonly ways: () => Promise<readonly Way[]>;
+  readonly transports: () => Promise<readonly Transport[]>;
   readonly everyMs: number;
   /** Whether each request uses a new connection, and therefore a new handshake with the current certificates. */
   readonly fresh: boolean;
   /** The key prefix, which must be unique among the writers of a cluster. */
   readonly prefix: string;
   /** The timeout for a request, including all of its attempts. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   /** The timeout for one attempt. */
   readonly tryMs?: number;
 };
 
 const READ_BACK_MS = 20_000;
 /** How many keys are read back concurrently. */
-const AT_ONCE = 32;
+const CONCURRENCY = 32;
 
 /** The host name that applications connect to. It must be in the members' certificates. */
-const calledAs = (place: Place, cluster: string): string => `${clientServiceName(cluster)}.${place.namespace}.svc`;
+const serviceHost = (ns: TestNamespace, cluster: string): string => `${clientServiceName(cluster)}.${ns.namespace}.svc`;
 
 /**
  * Writes keys and reads them back. Each request goes to a ready endpoint of the client Service, starting with the
@@ -60,11 +60,11 @@ const calledAs = (place: Place, cluster: string): string => `${clientServiceName
  * times out.
  */
 export const secureTraffic = async (
-  place: Place,
+  ns: TestNamespace,
   cluster: string,
-  { ways, everyMs, fresh, prefix, patienceMs = 5_000, tryMs = 2_000 }: SecureOptions,
+  { transports, everyMs, fresh, prefix, timeoutMs = 5_000, tryMs = 2_000 }: SecureOptions,
 ): Promise<SecureTraffic> => {
-  const open = await membersBehind(place, cluster);
+  const open = await watchReadyEndpoints(ns, cluster);
   const kept = new Map<string, EtcdMemberClient>();
   const good = new Map<string, 'http' | 'https'>();
   const acknowledged: string[] = [];
@@ -77,22 +77,22 @@ export const secureTraffic = async (
   let lastSuccess = performance.now();
   let stopped = false;
 
-  const schemeOf = (way: Way): 'http' | 'https' => (way === undefined ? 'http' : 'https');
-  const dial = (ip: string, way: Way): EtcdMemberClient => {
-    const url = `${schemeOf(way)}://${ip.includes(':') ? `[${ip}]` : ip}:${PORTS.client}`;
-    return createMemberClient({ url, ...present({ tls: way }) });
+  const schemeOf = (transport: Transport): 'http' | 'https' => (transport === undefined ? 'http' : 'https');
+  const dial = (ip: string, transport: Transport): EtcdMemberClient => {
+    const url = `${schemeOf(transport)}://${ip.includes(':') ? `[${ip}]` : ip}:${PORTS.client}`;
+    return createMemberClient({ url, ...present({ tls: transport }) });
   };
 
   /** Tries one member with one transport. Closes the client after an error to avoid gRPC's reconnect backoff. */
-  const attempt = async (ip: string, way: Way, key: string): Promise<void> => {
-    const name = `${schemeOf(way)} ${ip}`;
-    const client = (fresh ? undefined : kept.get(name)) ?? dial(ip, way);
+  const attempt = async (ip: string, transport: Transport, key: string): Promise<void> => {
+    const name = `${schemeOf(transport)} ${ip}`;
+    const client = (fresh ? undefined : kept.get(name)) ?? dial(ip, transport);
     if (!fresh) kept.set(name, client);
     try {
       await client.put(key, key, { deadlineMs: tryMs });
       const back = await client.get(key, { deadlineMs: tryMs });
       if (back === undefined || Buffer.from(back.value).toString() !== key) throw new Error(`${key} was not read back`);
-      good.set(ip, schemeOf(way));
+      good.set(ip, schemeOf(transport));
     } catch (error) {
       kept.delete(name);
       client.close();
@@ -103,25 +103,25 @@ export const secureTraffic = async (
   };
 
   const request = async (n: number, key: string): Promise<void> => {
-    const giveUp = performance.now() + patienceMs;
+    const deadline = performance.now() + timeoutMs;
     for (let round = 0; ; round++) {
       const members = open.members();
       const member = members[(n + round) % Math.max(1, members.length)];
-      const now = await ways();
+      const now = await transports();
       const known = member === undefined ? undefined : good.get(member.ip);
       const order = now.toSorted((a, b) => Number(schemeOf(b) === known) - Number(schemeOf(a) === known));
-      for (const way of member === undefined ? [] : order) {
+      for (const transport of member === undefined ? [] : order) {
         try {
-          await attempt(member?.ip ?? '', way, key);
-          served[schemeOf(way)] += 1;
+          await attempt(member?.ip ?? '', transport, key);
+          served[schemeOf(transport)] += 1;
           return;
         } catch (error) {
           const reason = error instanceof EtcdError ? error.reason : 'Error';
           triesFailed[reason] = (triesFailed[reason] ?? 0) + 1;
-          lastError = `${member?.name} over ${schemeOf(way)}: ${error instanceof Error ? error.message : String(error)}`;
+          lastError = `${member?.name} over ${schemeOf(transport)}: ${error instanceof Error ? error.message : String(error)}`;
         }
       }
-      if (performance.now() > giveUp) throw new Error(lastError ?? 'the client Service has no ready endpoint');
+      if (performance.now() > deadline) throw new Error(lastError ?? 'the client Service has no ready endpoint');
       await pause(20);
     }
   };
@@ -148,24 +148,24 @@ export const secureTraffic = async (
   const running = run();
 
   /** Whether etcd still has the key. This read does not count as a request, so it has a longer deadline. */
-  const isThere = (key: string, now: readonly Way[]): Promise<boolean> =>
+  const keyExists = (key: string, now: readonly Transport[]): Promise<boolean> =>
     eventually(`${key} can be read`, async () => {
       const [member] = open.members();
       if (member === undefined) return notYet('the client Service has no ready endpoint');
-      const way =
+      const transport =
         now[
           Math.max(
             0,
             now.findIndex((each) => schemeOf(each) === good.get(member.ip)),
           )
         ];
-      const name = `${schemeOf(way)} ${member.ip}`;
-      const client = kept.get(name) ?? dial(member.ip, way);
+      const name = `${schemeOf(transport)} ${member.ip}`;
+      const client = kept.get(name) ?? dial(member.ip, transport);
       kept.set(name, client);
       return (await client.get(key, { deadlineMs: READ_BACK_MS })) !== undefined;
     });
 
-  const sofar = (): SecurelyWritten => {
+  const stats = (): SecureWriteStats => {
     gap();
     return {
       acknowledged: acknowledged.length,
@@ -185,18 +185,18 @@ export const secureTraffic = async (
     await open[Symbol.asyncDispose]();
   };
   return {
-    sofar,
+    stats,
     [Symbol.asyncDispose]: end,
     stop: async () => {
       stopped = true;
       await running;
-      const result = sofar();
-      const now = await ways();
+      const result = stats();
+      const now = await transports();
       const lost: string[] = [];
-      for (let from = 0; from < acknowledged.length; from += AT_ONCE) {
+      for (let from = 0; from < acknowledged.length; from += CONCURRENCY) {
         await Promise.all(
-          acknowledged.slice(from, from + AT_ONCE).map(async (key) => {
-            if (!(await isThere(key, now))) lost.push(key);
+          acknowledged.slice(from, from + CONCURRENCY).map(async (key) => {
+            if (!(await keyExists(key, now))) lost.push(key);
           }),
         );
       }
@@ -206,19 +206,19 @@ export const secureTraffic = async (
   };
 };
 
-const secretOf = async (place: Place, name: string): Promise<Secret> =>
-  (await place.get(allKinds.secrets, name)) ?? notYet(`Secret ${name} not found`);
+const secretOf = async (ns: TestNamespace, name: string): Promise<Secret> =>
+  (await ns.get(allKinds.secrets, name)) ?? notYet(`Secret ${name} not found`);
 
 /**
  * Reads the CA from the ConfigMap and the client certificate from its Secret, as described in docs/guides/clients.md.
  */
-export const wayOf = async (place: Place, cluster: string, certificate?: string): Promise<EtcdTls> => {
-  const connection = await place.get(allKinds.configmaps, connectionName(cluster));
-  const ca = connection?.data?.[TLS_FILES.ca] ?? notYet(`${connectionName(cluster)} has no ${TLS_FILES.ca}`);
-  const own = certificate === undefined ? undefined : await secretOf(place, certificate);
+export const readClientTls = async (ns: TestNamespace, cluster: string, certificate?: string): Promise<EtcdTls> => {
+  const connection = await ns.get(allKinds.configmaps, connectionConfigMapName(cluster));
+  const ca = connection?.data?.[TLS_FILES.ca] ?? notYet(`${connectionConfigMapName(cluster)} has no ${TLS_FILES.ca}`);
+  const own = certificate === undefined ? undefined : await secretOf(ns, certificate);
   return {
     ca: Buffer.from(ca),
-    serverName: calledAs(place, cluster),
+    serverName: serviceHost(ns, cluster),
     ...(own === undefined
       ? {}
       : { certificate: secretBytes(own, TLS_FILES.cert), key: secretBytes(own, TLS_FILES.key) }),
@@ -226,7 +226,7 @@ export const wayOf = async (place: Place, cluster: string, certificate?: string)
 };
 
 /** The SHA-256 of the certificate that the server at this address currently presents, without verifying it. */
-export const shownAt = (ip: string, port: number): Promise<string> =>
+export const servedFingerprint = (ip: string, port: number): Promise<string> =>
   new Promise((resolve, reject) => {
     const socket = tlsConnect({ host: ip, port, rejectUnauthorized: false, timeout: 5_000 });
     socket.once('secureConnect', () => {
@@ -239,7 +239,7 @@ export const shownAt = (ip: string, port: number): Promise<string> =>
   });
 
 /** The SHA-256 of the certificate in a Secret. */
-export const heldIn = (secret: Secret): string | undefined => {
+export const secretFingerprint = (secret: Secret): string | undefined => {
   const bytes = secretBytes(secret, TLS_FILES.cert);
   return bytes === undefined ? undefined : createHash('sha256').update(new X509Certificate(bytes).raw).digest('hex');
 };

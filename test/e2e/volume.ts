@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { Stored } from '../../runtime/ports/kube.ts';
 import { processesInGroups } from '../cluster/control-groups.ts';
-import { diskInNode, isNodeName, nodeDisk } from '../cluster/places.ts';
+import { diskInNode, isNodeName, nodeDisk } from '../cluster/layout.ts';
 import { freeze } from '../freeze.ts';
 import { podOf } from './etcd-cluster.ts';
 import { notYet } from './eventually.ts';
-import { allKinds, type Place } from './place.ts';
+import { allKinds, type TestNamespace } from './namespace.ts';
 
 export type Volume = {
   /** `<cluster>-<ordinal>-<token>`. The data directory on the volume has the same name. */
@@ -19,17 +19,17 @@ export type Volume = {
   readonly data: string;
 };
 
-export const volumeOf = async (place: Place, member: string): Promise<Volume> =>
-  volumeUsedBy(place, await podOf(place, member));
+export const volumeOf = async (ns: TestNamespace, member: string): Promise<Volume> =>
+  volumeUsedBy(ns, await podOf(ns, member));
 
 /** The volume that has the name of this Pod. */
-export const volumeUsedBy = async (place: Place, pod: Stored<Pod>): Promise<Volume> => {
+export const volumeUsedBy = async (ns: TestNamespace, pod: Stored<Pod>): Promise<Volume> => {
   const incarnation = pod.metadata.name;
   const node = pod.spec?.nodeName ?? '';
   if (!isNodeName(node)) throw new Error(`Pod ${incarnation} is on node ${node}, which is not one of this machine's`);
-  const volumeName = (await place.get(allKinds.persistentvolumeclaims, incarnation))?.spec?.volumeName;
+  const volumeName = (await ns.get(allKinds.persistentvolumeclaims, incarnation))?.spec?.volumeName;
   if (volumeName === undefined) return notYet(`volume ${incarnation} is not bound`);
-  const volume = await place.kube.get({ resource: allKinds.persistentvolumes, name: volumeName });
+  const volume = await ns.kube.get({ resource: allKinds.persistentvolumes, name: volumeName });
   const inNode = volume?.spec?.hostPath?.path ?? volume?.spec?.local?.path;
   if (inNode === undefined || !inNode.startsWith(`${diskInNode}/`)) {
     throw new Error(`volume ${volumeName} lies at ${inNode}, which is not on a node's disk`);
@@ -38,27 +38,27 @@ export const volumeUsedBy = async (place: Place, pod: Stored<Pod>): Promise<Volu
   return { incarnation, path, data: join(path, incarnation) };
 };
 
-/** Moves the data out of the volume, even while etcd uses it. {@link putBack} undoes this. */
-export const takeAway = async ({ path, data }: Volume): Promise<string> => {
+/** Moves the data out of the volume, even while etcd uses it. {@link restoreData} undoes this. */
+export const moveDataAside = async ({ path, data }: Volume): Promise<string> => {
   const aside = `${path}.aside`;
   await rename(data, aside);
   return aside;
 };
 
 /** Copies foreign data into the data directory of this member, with the right owner of the files. */
-export const putIn = async (volume: Volume, from: string): Promise<void> => {
+export const copyDataIn = async (volume: Volume, from: string): Promise<void> => {
   await cp(from, volume.data, { recursive: true, preserveTimestamps: true });
   const { uid, gid } = await stat(from);
   await chownTree(volume.data, uid, gid);
 };
 
-export const putBack = async (volume: Volume, aside: string): Promise<void> => {
+export const restoreData = async (volume: Volume, aside: string): Promise<void> => {
   await rm(volume.data, { recursive: true, force: true });
   await rename(aside, volume.data);
 };
 
 /** Copies the data of a member that does not run. */
-export const copyOf = async ({ data }: Volume, to: string): Promise<void> => {
+export const copyDataOut = async ({ data }: Volume, to: string): Promise<void> => {
   await mkdir(to, { recursive: true });
   await cp(data, to, { recursive: true, preserveTimestamps: true });
   const { uid, gid } = await stat(data);
@@ -94,8 +94,8 @@ export const signalEtcd = async (pod: { readonly name: string }, signal: NodeJS.
 /** The process ID of a Pod's etcd. This machine sees it, because the nodes of the local cluster run on it. */
 export const processOf = async (pod: { readonly name: string }): Promise<number> => {
   for (const pid of await processesInGroups()) {
-    const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-    if (!words.startsWith('/usr/local/bin/etcd\0')) continue;
+    const cmdline = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+    if (!cmdline.startsWith('/usr/local/bin/etcd\0')) continue;
     // In the container's file system, the host name is the name of the Pod.
     const host = await readFile(`/proc/${pid}/root/etc/hostname`, 'utf8').catch(() => '');
     if (host.trim() === pod.name) return pid;
@@ -114,7 +114,7 @@ export const breakDatabase = async (data: string): Promise<void> => {
 };
 
 /** Changes all copies of a value in an unused database. */
-export const falsify = async (data: string, value: string): Promise<void> => {
+export const corruptValue = async (data: string, value: string): Promise<void> => {
   const path = join(data, 'member', 'snap', 'db');
   const file = await open(path, 'r+');
   try {

@@ -28,7 +28,7 @@ export const fakeClock = (startMs = Date.UTC(2030, 0, 1)): FakeClock => {
     after: (ms, then) => {
       const timer = { at: elapsed + Math.max(0, ms), order: order++, then };
       timers.add(timer);
-      for (const look of watching) look();
+      for (const check of watching) check();
       return () => timers.delete(timer);
     },
     advance: async (ms) => {
@@ -46,13 +46,13 @@ export const fakeClock = (startMs = Date.UTC(2030, 0, 1)): FakeClock => {
     pending: () => timers.size,
     armed: (count) =>
       new Promise((resolve) => {
-        const look = (): void => {
+        const check = (): void => {
           if (timers.size < count) return;
-          watching.delete(look);
+          watching.delete(check);
           resolve();
         };
-        watching.add(look);
-        look();
+        watching.add(check);
+        check();
       }),
     nextIn: () => {
       const due = next();

@@ -12,7 +12,7 @@ import { type PipelineResult, runPipeline, select } from '../../functions/run-pi
 import { compose } from '../../functions/steps.ts';
 import { type Resource, resources } from '../../runtime/ports/kube.ts';
 import { copyJson, type JsonObject } from './fake-kube-schema.ts';
-import { type Obj, Refusal, type Store } from './fake-kube-store.ts';
+import { type Obj, StatusError, type Store } from './fake-kube-store.ts';
 
 type Step = { readonly step: string; readonly input: JsonObject };
 
@@ -26,7 +26,7 @@ const KEY = 'crossplane.io/composition-resource-name';
 const COMPOSITE = 'crossplane.io/composite';
 
 /** Kinds that the functions read or compose but the controller never uses. */
-const others: readonly Resource[] = [
+const otherResources: readonly Resource[] = [
   { group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
   {
     group: 'networking.k8s.io',
@@ -45,7 +45,7 @@ const others: readonly Resource[] = [
 ];
 
 const resourceOf = ({ kind }: { kind?: unknown }): Resource => {
-  const found = [...Object.values(resources), ...others].find((resource) => resource.kind === kind);
+  const found = [...Object.values(resources), ...otherResources].find((resource) => resource.kind === kind);
   if (found === undefined)
     throw new TypeError(`the functions rendered a ${String(kind)}, which the fake does not support`);
   return found;
@@ -131,7 +131,7 @@ export const createFakeCrossplane = (
     return result;
   };
 
-  const reconcileClaim = (): void => {
+  const reconcileComposite = (): void => {
     const composite = store.get(key);
     if (composite === undefined || composite.metadata.deletionTimestamp !== undefined) return;
     const { uid } = composite.metadata;
@@ -186,9 +186,9 @@ export const createFakeCrossplane = (
         continue;
       }
       // Skip applies that would be no-ops, which saves time over thousands of scenario runs.
-      const wish = JSON.stringify(object);
+      const desiredJson = JSON.stringify(object);
       const fingerprint = (now: Obj | undefined): string =>
-        wish + JSON.stringify([uid, now?.metadata.uid, now?.metadata.ownerReferences, now?.metadata.labels]);
+        desiredJson + JSON.stringify([uid, now?.metadata.uid, now?.metadata.ownerReferences, now?.metadata.labels]);
       if (applied.get(name) === fingerprint(present)) continue;
       const body = copyJson(object as unknown as JsonObject);
       body.metadata = {
@@ -215,7 +215,7 @@ export const createFakeCrossplane = (
         });
       } catch (error) {
         // The API server rejects new objects in a terminating namespace. Any other error is a bug in our code.
-        if (!(error instanceof Refusal) || error.status !== 403) throw error;
+        if (!(error instanceof StatusError) || error.status !== 403) throw error;
         synced = false;
       }
       applied.set(name, fingerprint(store.get(at)));
@@ -226,7 +226,7 @@ export const createFakeCrossplane = (
     // The API server rejects a status computed for a stale resourceVersion, and Crossplane then retries.
     const computedFor = (desired.composite?.resource as Partial<Obj> | undefined)?.metadata?.resourceVersion;
     if (computedFor !== undefined && computedFor !== live.metadata.resourceVersion) {
-      reconcileClaim();
+      reconcileComposite();
       return;
     }
     const before = (((composite.status as JsonObject | undefined)?.conditions ?? []) as unknown as Condition[]).map(
@@ -234,12 +234,12 @@ export const createFakeCrossplane = (
     );
     const projected = (desired.composite?.resource as { status?: JsonObject } | undefined)?.status ?? {};
     const ready = desired.composite?.ready === 'True';
-    const said: Condition[] = [
+    const reported: Condition[] = [
       ...conditions,
       { type: 'Synced', status: synced ? 'True' : 'False', reason: synced ? 'ReconcileSuccess' : 'ReconcileError' },
       { type: 'Ready', status: ready ? 'True' : 'False', reason: ready ? 'Available' : 'Creating' },
     ];
-    const stamped = said.map((condition) => {
+    const stamped = reported.map((condition) => {
       const old = before.find(({ type, status }) => type === condition.type && status === condition.status);
       return { ...condition, lastTransitionTime: old?.lastTransitionTime ?? new Date(now()).toISOString() };
     });
@@ -257,7 +257,7 @@ export const createFakeCrossplane = (
       if (!dirty || stopped) return false;
       dirty = false;
       const before = store.version;
-      reconcileClaim();
+      reconcileComposite();
       return store.version !== before;
     },
     ttlMs: () => ttl * 1_000,
@@ -277,7 +277,7 @@ export const createFakeCrossplane = (
 };
 
 /** The EtcdCluster manifest as a user would apply it. */
-export const claimObject = (
+export const etcdClusterManifest = (
   at: { readonly namespace: string; readonly name: string },
   spec: Record<string, unknown>,
 ): JsonObject => ({ metadata: { ...at }, spec: { version: '3.6.16', replicas: 3, ...spec } }) as unknown as JsonObject;

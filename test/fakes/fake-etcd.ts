@@ -81,7 +81,7 @@ export type ScriptedFailure = {
   readonly operation: keyof EtcdMemberClient;
   readonly reason: EtcdErrorReason;
   /** Whether the request takes effect despite the error. */
-  readonly happens?: boolean | undefined;
+  readonly takesEffect?: boolean | undefined;
   /** The client URL of the member that fails. Defaults to any member. */
   readonly url?: string | undefined;
 };
@@ -132,7 +132,7 @@ export type FakeEtcd = {
    * Fails new TLS handshakes with this error, or accepts them again if it is undefined. Open connections keep working.
    */
   refuseHandshakes(url: string, error: string | undefined): void;
-  arm(memberId: MemberId, alarm: EtcdAlarmKind): void;
+  raiseAlarm(memberId: MemberId, alarm: EtcdAlarmKind): void;
   /** Corrupts the data on the disk, so that it differs from the other members' at the same revision. */
   corrupt(disk: string): void;
   /**
@@ -233,7 +233,7 @@ const PAGE = 4096;
 const CHUNK = 32 * 1024;
 
 /** Derives an ID as etcd does, from 64 bits of a digest. */
-const identity = (...parts: readonly string[]): string =>
+const deriveId = (...parts: readonly string[]): string =>
   createHash('sha1').update(parts.join('\n')).digest().readBigUInt64BE().toString(16);
 
 const quorum = (voters: number): number => Math.floor(voters / 2) + 1;
@@ -271,17 +271,17 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   const all = (): readonly Process[] => [...processes.values()];
   const alive = (process: Process): boolean => process.running && !process.hung;
-  const hears = (a: Process, b: Process): boolean =>
+  const canReach = (a: Process, b: Process): boolean =>
     a === b || (alive(a) && alive(b) && groups.get(a.clientURL) === groups.get(b.clientURL));
   const processesOf = (cluster: Cluster): readonly (Process & { data: Data })[] =>
     all().filter((process): process is Process & { data: Data } => process.data?.cluster === cluster);
 
   /** The cluster's processes that can reach this one, including itself. */
-  const companions = (process: Process & { data: Data }): readonly (Process & { data: Data })[] =>
-    processesOf(process.data.cluster).filter((other) => hears(process, other));
+  const reachablePeers = (process: Process & { data: Data }): readonly (Process & { data: Data })[] =>
+    processesOf(process.data.cluster).filter((other) => canReach(process, other));
   const hasQuorum = (process: Process & { data: Data }): boolean => {
     const { committed } = process.data.cluster;
-    const voting = companions(process).filter(
+    const voting = reachablePeers(process).filter(
       (other) => alive(other) && committed.members.get(other.data.memberId)?.isLearner === false,
     );
     return voting.length >= quorum(votersOf(committed).length);
@@ -289,7 +289,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   /** The leader, if this process can reach it. */
   const leaderSeenBy = (process: Process & { data: Data }): Process | undefined => {
     const { leader } = process.data.cluster;
-    return leader !== undefined && hears(process, leader) ? leader : undefined;
+    return leader !== undefined && canReach(process, leader) ? leader : undefined;
   };
 
   const setPassword = (cluster: Cluster, name: string, password: string): void => {
@@ -299,11 +299,11 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   const commit = (cluster: Cluster, change: Partial<State>): void => {
     const { index, authRevision } = cluster.committed;
-    const rights = ['users', 'accounts', 'roles', 'rootRole'].some((field) => field in change);
+    const changesAuth = ['users', 'accounts', 'roles', 'rootRole'].some((field) => field in change);
     cluster.committed = {
       ...cluster.committed,
       ...change,
-      authRevision: authRevision + (rights ? 1n : 0n),
+      authRevision: authRevision + (changesAuth ? 1n : 0n),
       index: index + 1n,
     };
   };
@@ -343,7 +343,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     if (leader === undefined) return;
     decideVersion(cluster);
 
-    const followers = running.filter((process) => hears(process, leader));
+    const followers = running.filter((process) => canReach(process, leader));
     for (const process of followers) {
       const member = cluster.committed.members.get(process.data.memberId);
       if (member === undefined || (member.isLearner && learnersHeld)) continue;
@@ -399,7 +399,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     disks.set(given.disk, disk);
 
     const ending = Promise.withResolvers<FakeExit>();
-    const make = (data: Data | undefined): Process => ({
+    const create = (data: Data | undefined): Process => ({
       name,
       clientURL,
       metricsURL: given.metricsURL ?? setting('listen-metrics-urls'),
@@ -415,7 +415,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       end: ending.resolve,
     });
     const refuse = (exit: FakeExit): FakeProcess => {
-      const process = make(undefined);
+      const process = create(undefined);
       processes.set(clientURL, process);
       process.end(exit);
       return process;
@@ -424,7 +424,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       disk.set(setting('data-dir'), data);
       data.version = given.version;
       data.cluster.started.add(data.memberId);
-      const process = make(data);
+      const process = create(data);
       processes.set(clientURL, process);
       young = options.youngConnections === true;
       settle(data.cluster);
@@ -443,7 +443,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       all().find((other) => alive(other) && other.peerURL === url && sameGroup(other.clientURL, clientURL));
 
     return setting('initial-cluster-state') === 'new'
-      ? form(list, setting('initial-cluster-token'), peerURL, reach, run, refuse)
+      ? bootstrapMember(list, setting('initial-cluster-token'), peerURL, reach, run, refuse)
       : join(list, peerURL, reach, run, refuse);
   };
 
@@ -468,20 +468,27 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     return run(data);
   };
 
-  const form = (list: Peers, token: string, peerURL: string, reach: Reach, run: Run, refuse: Refuse): FakeProcess => {
+  const bootstrapMember = (
+    list: Peers,
+    token: string,
+    peerURL: string,
+    reach: Reach,
+    run: Run,
+    refuse: Refuse,
+  ): FakeProcess => {
     const members = list.map(
       (peer): EtcdMember => ({
-        id: identity(peer.peerURL, token),
+        id: deriveId(peer.peerURL, token),
         name: '',
         peerURLs: [peer.peerURL],
         clientURLs: [],
         isLearner: false,
       }),
     );
-    const id = identity(...members.map((member) => member.id).toSorted());
-    const memberId = identity(peerURL, token);
-    const fellow = list.map((peer) => reach(peer.peerURL)).find((process) => process?.data?.cluster.id === id);
-    if (fellow?.data?.cluster.started.has(memberId) === true) {
+    const id = deriveId(...members.map((member) => member.id).toSorted());
+    const memberId = deriveId(peerURL, token);
+    const peerProcess = list.map((peer) => reach(peer.peerURL)).find((process) => process?.data?.cluster.id === id);
+    if (peerProcess?.data?.cluster.started.has(memberId) === true) {
       return refuse(fatal(`member ${memberId} has already been bootstrapped`));
     }
     const known = [...clusters].findLast((cluster) => cluster.id === id && !cluster.started.has(memberId));
@@ -504,14 +511,14 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   const join = (list: Peers, peerURL: string, reach: Reach, run: Run, refuse: Refuse): FakeProcess => {
     const others = list.filter((peer) => peer.peerURL !== peerURL);
-    const fellow = others.map((peer) => reach(peer.peerURL)).find((process) => process?.data !== undefined);
-    if (fellow?.data === undefined) {
+    const peerProcess = others.map((peer) => reach(peer.peerURL)).find((process) => process?.data !== undefined);
+    if (peerProcess?.data === undefined) {
       return refuse(
         fatal('cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs'),
       );
     }
-    const { cluster } = fellow.data;
-    const members = [...fellow.data.applied.members.values()];
+    const { cluster } = peerProcess.data;
+    const members = [...peerProcess.data.applied.members.values()];
     const problem = (why: string) =>
       refuse(fatal(`error validating peerURLs {ClusterID:${cluster.id} Members:[] RemovedMemberIDs:[]}: ${why}`));
     if (members.length !== list.length) return problem('member count is unequal');
@@ -536,7 +543,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   // Client calls
 
-  type Asked = {
+  type CallRequest = {
     readonly operation: keyof EtcdMemberClient;
     readonly endpoint: EtcdEndpoint;
     readonly writes: boolean;
@@ -545,12 +552,12 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     readonly closed: AbortSignal;
   };
 
-  const faultAt =
+  const errorFactory =
     (url: string, operation: string) => (reason: EtcdErrorReason, detail: string, mayHaveHappened: boolean) =>
       new EtcdError({ reason, operation, url, detail, mayHaveHappened });
 
   /** Waits until a call to an unresponsive member times out or is aborted. */
-  const silence = (
+  const waitForDeadline = (
     deadlineMs: number,
     signals: readonly (AbortSignal | undefined)[],
   ): Promise<'deadline' | 'aborted'> =>
@@ -578,15 +585,15 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const connections = new WeakMap<AbortSignal, Process>();
 
   const perform = async <T>(
-    asked: Asked,
+    request: CallRequest,
     given: readonly unknown[],
     work: (process: Process & { data: Data }, refuse: (reason: EtcdErrorReason, detail?: string) => EtcdError) => T,
   ): Promise<T> => {
-    const { operation, endpoint, writes, call, closed } = asked;
+    const { operation, endpoint, writes, call, closed } = request;
     const { url } = endpoint;
-    const make = faultAt(url, operation);
-    if (closed.aborted) throw make('Closed', 'the client was already closed', false);
-    if (call?.signal?.aborted === true) throw make('Cancelled', 'already cancelled by the caller', false);
+    const create = errorFactory(url, operation);
+    if (closed.aborted) throw create('Closed', 'the client was already closed', false);
+    if (call?.signal?.aborted === true) throw create('Cancelled', 'already cancelled by the caller', false);
     await Promise.resolve();
     calls.push({ url, operation, arguments: given });
 
@@ -596,38 +603,38 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const failure = failures[scripted];
     if (failure !== undefined) {
       failures.splice(scripted, 1);
-      if (failure.happens !== true) throw make(failure.reason, 'injected failure', false);
+      if (failure.takesEffect !== true) throw create(failure.reason, 'injected failure', false);
     }
 
     const process = processes.get(url);
     if (process?.running !== true || process.data === undefined)
-      throw make('Unreachable', `connect ECONNREFUSED ${url}`, false);
+      throw create('Unreachable', `connect ECONNREFUSED ${url}`, false);
     if (process.clientURL.startsWith('https:')) {
-      if (endpoint.tls === undefined) throw make('TlsRefused', 'unable to get local issuer certificate', false);
+      if (endpoint.tls === undefined) throw create('TlsRefused', 'unable to get local issuer certificate', false);
       if (process.mutual && endpoint.tls.certificate === undefined) {
-        throw make('TlsRefused', 'alert certificate required', false);
+        throw create('TlsRefused', 'alert certificate required', false);
       }
       const error = handshakeErrors.get(url);
-      if (error !== undefined && connections.get(closed) !== process) throw make('TlsRefused', error, false);
+      if (error !== undefined && connections.get(closed) !== process) throw create('TlsRefused', error, false);
       connections.set(closed, process);
     }
     // A member that has not yet seen a leader accepts client connections but does not respond.
     if (process.hung || !process.serves) {
-      const how = await silence(call?.deadlineMs ?? asked.deadlineMs, [call?.signal, closed]);
-      if (how === 'deadline') throw make('Timeout', 'Deadline exceeded', writes);
+      const how = await waitForDeadline(call?.deadlineMs ?? request.deadlineMs, [call?.signal, closed]);
+      if (how === 'deadline') throw create('Timeout', 'Deadline exceeded', writes);
       throw closed.aborted
-        ? make('Closed', 'the client was closed', writes)
-        : make('Cancelled', 'cancelled by the caller', writes);
+        ? create('Closed', 'the client was closed', writes)
+        : create('Cancelled', 'cancelled by the caller', writes);
     }
-    const answer = work(process as Process & { data: Data }, (reason, detail = reason) =>
-      make(reason, detail, writes && (reason === 'Timeout' || reason === 'ServerTimeout')),
+    const response = work(process as Process & { data: Data }, (reason, detail = reason) =>
+      create(reason, detail, writes && (reason === 'Timeout' || reason === 'ServerTimeout')),
     );
     settleAll();
-    if (failure !== undefined) throw make(failure.reason, 'injected failure after the call took effect', writes);
-    return answer;
+    if (failure !== undefined) throw create(failure.reason, 'injected failure after the call took effect', writes);
+    return response;
   };
 
-  type Refusal = (reason: EtcdErrorReason, detail?: string) => EtcdError;
+  type ErrorFactory = (reason: EtcdErrorReason, detail?: string) => EtcdError;
   /**
    * Without `admin`, any authenticated user may make the call. With mutual TLS a client certificate counts as
    * authentication.
@@ -635,13 +642,13 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   type Needs = { readonly learner?: boolean; readonly admin?: boolean; readonly quorum?: boolean };
 
   /** The common name of the client certificate, or an empty string if there is none. */
-  const bearer = (certificate: Uint8Array | undefined): string =>
+  const commonName = (certificate: Uint8Array | undefined): string =>
     certificate === undefined || certificate.length === 0
       ? ''
       : (/^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1] ?? '');
 
   /** A learner does not issue auth tokens, so its clients must authenticate against a voter. */
-  const logInElsewhere = ({ loginAt }: EtcdAuth, refuse: Refusal): void => {
+  const authenticateAtVoter = ({ loginAt }: EtcdAuth, refuse: ErrorFactory): void => {
     if (loginAt === undefined) throw refuse('NotServedByLearner', 'etcdserver: rpc not supported for learner');
     const voters = all().filter(({ data }) => data?.applied.members.get(data.memberId)?.isLearner === false);
     const served = loginAt().some(({ url }) => voters.some((voter) => voter.clientURL === url && alive(voter)));
@@ -652,14 +659,15 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     process: Process & { data: Data },
     { auth, tls }: EtcdEndpoint,
     needs: Needs,
-    refuse: Refusal,
+    refuse: ErrorFactory,
   ): void => {
     const { users } = process.data.applied;
     if (users !== undefined) {
-      const user = auth?.username ?? (process.mutual ? bearer(tls?.certificate) : undefined);
+      const user = auth?.username ?? (process.mutual ? commonName(tls?.certificate) : undefined);
       if (user === undefined) throw refuse('AuthRequired', 'etcdserver: user name is empty');
       if (auth !== undefined) {
-        if (process.data.applied.members.get(process.data.memberId)?.isLearner === true) logInElsewhere(auth, refuse);
+        if (process.data.applied.members.get(process.data.memberId)?.isLearner === true)
+          authenticateAtVoter(auth, refuse);
         if (users[user] !== auth.password.slice(0, MAX_PASSWORD))
           throw refuse('InvalidAuth', 'etcdserver: authentication failed');
       }
@@ -682,7 +690,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   const activeVoters = (process: Process & { data: Data }): number =>
     votersOf(process.data.cluster.committed).filter((member) =>
-      companions(process).some(
+      reachablePeers(process).some(
         (other) => other.data.memberId === member.id && alive(other) && (other === process || !young),
       ),
     ).length;
@@ -691,7 +699,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     process: Process & { data: Data },
     key: string,
     value: Uint8Array | undefined,
-    refuse: Refusal,
+    refuse: ErrorFactory,
   ): bigint => {
     const { cluster } = process.data;
     const armed = cluster.committed.alarms.map(({ alarm }) => alarm);
@@ -715,7 +723,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           [...new Set(state.history.map(({ key }) => key))].filter((key) => latest(state, key) !== undefined).length,
         );
 
-  const statusOf = (process: Process & { data: Data }): EtcdMemberStatus => {
+  const buildStatus = (process: Process & { data: Data }): EtcdMemberStatus => {
     const { cluster, memberId, applied } = process.data;
     const leader = leaderSeenBy(process);
     const size = BigInt(database(process.data).length);
@@ -769,12 +777,12 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const client = (endpoint: EtcdEndpoint): EtcdMemberClient => {
     const closing = new AbortController();
     const { url } = endpoint;
-    const ask = (
+    const buildRequest = (
       operation: keyof EtcdMemberClient,
       writes: boolean,
       deadlineMs: number,
       call: EtcdCall | undefined,
-    ): Asked => ({
+    ): CallRequest => ({
       operation,
       endpoint,
       writes,
@@ -783,14 +791,14 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       closed: closing.signal,
     });
     const read = (operation: keyof EtcdMemberClient, call: EtcdCall | undefined, ms = 2_000) =>
-      ask(operation, false, ms, call);
+      buildRequest(operation, false, ms, call);
     const change = (operation: keyof EtcdMemberClient, call: EtcdCall | undefined, ms = 5_000) =>
-      ask(operation, true, ms, call);
+      buildRequest(operation, true, ms, call);
 
     /** Rejects an invalid member ID before the call reaches the network. */
-    const checked = async (asked: Asked, id: MemberId): Promise<void> => {
+    const validateMemberId = async (request: CallRequest, id: MemberId): Promise<void> => {
       if (closing.signal.aborted || /^[0-9a-f]{1,16}$/.test(id)) return;
-      throw faultAt(url, asked.operation)('InvalidRequest', `"${id}" is not a member ID`, false);
+      throw errorFactory(url, request.operation)('InvalidRequest', `"${id}" is not a member ID`, false);
     };
 
     return {
@@ -799,7 +807,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       status: (call) =>
         perform(read('status', call), [], (process, refuse) => {
           admit(process, endpoint, { learner: true }, refuse);
-          return statusOf(process);
+          return buildStatus(process);
         }),
 
       memberList: ({ linearizable }, call) =>
@@ -827,16 +835,16 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
             throw refuse('TooManyLearners', 'etcdserver: too many learner members in cluster');
           }
           added += 1;
-          const id = identity(...peerURLs, cluster.token, `${added}`);
+          const id = deriveId(...peerURLs, cluster.token, `${added}`);
           const member: EtcdMember = { id, name: '', peerURLs, clientURLs: [], isLearner: true };
           commit(cluster, { members: new Map(committed.members).set(id, member) });
           return { memberId: id, membership: membershipOf(cluster, cluster.committed) };
         }),
 
       memberPromote: async (id, call) => {
-        const asked = change('memberPromote', call);
-        await checked(asked, id);
-        return perform(asked, [id], (process, refuse) => {
+        const request = change('memberPromote', call);
+        await validateMemberId(request, id);
+        return perform(request, [id], (process, refuse) => {
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           const { cluster } = process.data;
           const member = cluster.committed.members.get(id);
@@ -857,9 +865,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       },
 
       memberRemove: async (id, call) => {
-        const asked = change('memberRemove', call);
-        await checked(asked, id);
-        return perform(asked, [id], (process, refuse) => {
+        const request = change('memberRemove', call);
+        await validateMemberId(request, id);
+        return perform(request, [id], (process, refuse) => {
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           const { cluster } = process.data;
           const { committed } = cluster;
@@ -871,7 +879,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
             if (staying.filter(({ name }) => name !== '').length < quorum(staying.length)) {
               throw refuse('NotEnoughStarted', 'etcdserver: re-configuration failed due to not enough started members');
             }
-            const down = !companions(process).some((other) => other.data.memberId === id && alive(other));
+            const down = !reachablePeers(process).some((other) => other.data.memberId === id && alive(other));
             if (!down && activeVoters(process) - 1 < 1 + Math.floor((voters.length - 1) / 2)) {
               throw refuse('UnhealthyCluster', 'etcdserver: unhealthy cluster');
             }
@@ -882,23 +890,23 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
             members,
             removed: new Set(committed.removed).add(id),
           });
-          const answer = membershipOf(cluster, cluster.committed);
+          const response = membershipOf(cluster, cluster.committed);
           settle(cluster);
-          return answer;
+          return response;
         });
       },
 
       moveLeader: async (target, call) => {
-        const asked = change('moveLeader', call);
-        await checked(asked, target);
-        return perform(asked, [target], (process, refuse) => {
+        const request = change('moveLeader', call);
+        await validateMemberId(request, target);
+        return perform(request, [target], (process, refuse) => {
           admit(process, endpoint, { admin: true }, refuse);
           const { cluster } = process.data;
           if (leaderSeenBy(process) !== process) throw refuse('NotLeader', 'etcdserver: not leader');
           if (cluster.committed.members.get(target)?.isLearner !== false) {
             throw refuse('BadLeaderTarget', 'etcdserver: bad leader transferee');
           }
-          const next = companions(process).find((other) => other.data.memberId === target && alive(other));
+          const next = reachablePeers(process).find((other) => other.data.memberId === target && alive(other));
           if (next === undefined) throw refuse('Timeout', 'Deadline exceeded');
           if (next !== process) cluster.term += 1n;
           cluster.leader = next;
@@ -906,9 +914,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       },
 
       memberUpdate: async (id, peerURLs, call) => {
-        const asked = change('memberUpdate', call);
-        await checked(asked, id);
-        return perform(asked, [id, peerURLs], (process, refuse) => {
+        const request = change('memberUpdate', call);
+        await validateMemberId(request, id);
+        return perform(request, [id, peerURLs], (process, refuse) => {
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           const { cluster } = process.data;
           const member = cluster.committed.members.get(id);
@@ -986,9 +994,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         }),
 
       disarm: async (alarm, call) => {
-        const asked = change('disarm', call);
-        await checked(asked, alarm.memberId);
-        return perform(asked, [alarm], (process, refuse) => {
+        const request = change('disarm', call);
+        await validateMemberId(request, alarm.memberId);
+        return perform(request, [alarm], (process, refuse) => {
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           const { cluster } = process.data;
           const alarms = cluster.committed.alarms.filter(
@@ -1067,7 +1075,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         }),
 
       downgrade: (action, target, call) =>
-        perform(ask('downgrade', action !== 'validate', 5_000, call), [action, target], (process, refuse) => {
+        perform(buildRequest('downgrade', action !== 'validate', 5_000, call), [action, target], (process, refuse) => {
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           const { cluster } = process.data;
           const running = cluster.minor;
@@ -1096,8 +1104,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         for (let at = 0; at < bytes.length; at += CHUNK) {
           const blob = bytes.subarray(at, at + CHUNK);
           if (call?.signal?.aborted === true)
-            throw faultAt(url, 'snapshot')('Cancelled', 'cancelled by the caller', false);
-          if (closing.signal.aborted) throw faultAt(url, 'snapshot')('Closed', 'the client was closed', false);
+            throw errorFactory(url, 'snapshot')('Cancelled', 'cancelled by the caller', false);
+          if (closing.signal.aborted) throw errorFactory(url, 'snapshot')('Closed', 'the client was closed', false);
           yield { blob, remainingBytes: BigInt(bytes.length - at - blob.length) };
         }
         yield { blob: createHash('sha256').update(bytes).digest(), remainingBytes: 0n };
@@ -1133,8 +1141,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const clients: EtcdClients = {
     at: (endpoint) => {
       const { url, auth, tls } = endpoint;
-      const shown = tls?.certificate === undefined ? undefined : Buffer.from(tls.certificate).toString('base64');
-      const key = JSON.stringify([url, auth?.username, auth?.password, tls?.serverName, shown]);
+      const certificateKey =
+        tls?.certificate === undefined ? undefined : Buffer.from(tls.certificate).toString('base64');
+      const key = JSON.stringify([url, auth?.username, auth?.password, tls?.serverName, certificateKey]);
       const found = shared.get(key) ?? client(endpoint);
       shared.set(key, found);
       return found;
@@ -1157,20 +1166,20 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     operation: string,
     url: string,
     call: EtcdCall | undefined,
-    look: (process: Process & { data: Data }) => T,
+    observe: (process: Process & { data: Data }) => T,
   ): Promise<T> => {
-    const make = faultAt(url, operation);
-    if (call?.signal?.aborted === true) throw make('Cancelled', 'already cancelled by the caller', false);
+    const create = errorFactory(url, operation);
+    if (call?.signal?.aborted === true) throw create('Cancelled', 'already cancelled by the caller', false);
     await Promise.resolve();
     const process = all().find((candidate) => candidate.metricsURL === url && candidate.running);
-    if (process?.data === undefined) throw make('Unreachable', `connect ECONNREFUSED ${url}`, false);
+    if (process?.data === undefined) throw create('Unreachable', `connect ECONNREFUSED ${url}`, false);
     if (process.hung) {
-      const how = await silence(call?.deadlineMs ?? 2_000, [call?.signal]);
+      const how = await waitForDeadline(call?.deadlineMs ?? 2_000, [call?.signal]);
       throw how === 'deadline'
-        ? make('Timeout', 'no response', false)
-        : make('Cancelled', 'cancelled by the caller', false);
+        ? create('Timeout', 'no response', false)
+        : create('Cancelled', 'cancelled by the caller', false);
     }
-    return look(process as Process & { data: Data });
+    return observe(process as Process & { data: Data });
   };
 
   const probe: EtcdHealthProbe = {
@@ -1235,12 +1244,13 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       disks.set(to, new Map([...(disks.get(from) ?? [])].map(([directory, data]) => [directory, { ...data }])));
     },
     restore: ({ from, to, name, peerURL, token, bump }) => {
-      const there = disks.get(from.disk);
-      const source = from.directory === undefined ? there?.values().next().value : there?.get(from.directory);
+      const directories = disks.get(from.disk);
+      const source =
+        from.directory === undefined ? directories?.values().next().value : directories?.get(from.directory);
       if (source === undefined) return undefined;
       const { applied } = source;
       const { users, accounts, roles, rootRole } = applied;
-      const id = identity(peerURL, token);
+      const id = deriveId(peerURL, token);
       const self: EtcdMember = { id, name, peerURLs: [peerURL], clientURLs: [], isLearner: false };
       const revision = applied.revision + bump;
       const committed: State = {
@@ -1256,7 +1266,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         rootRole,
       };
       const cluster: Cluster = {
-        id: identity(id),
+        id: deriveId(id),
         token,
         started: new Set([id]),
         minor: source.cluster.minor,
@@ -1279,8 +1289,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       return applied.revision;
     },
     keysOn: ({ disk, directory }) => {
-      const there = disks.get(disk);
-      return countKeys((directory === undefined ? there?.values().next().value : there?.get(directory))?.applied);
+      const directories = disks.get(disk);
+      return countKeys(
+        (directory === undefined ? directories?.values().next().value : directories?.get(directory))?.applied,
+      );
     },
     partition: (...parts) => {
       groups.clear();
@@ -1307,7 +1319,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     refuseHandshakes: (url, error) => {
       handshakeErrors.set(url, error);
     },
-    arm: (memberId, alarm) => {
+    raiseAlarm: (memberId, alarm) => {
       const cluster = [...clusters].find(({ committed }) => committed.members.has(memberId));
       if (cluster === undefined) throw new TypeError(`no cluster has a member ${memberId}`);
       commit(cluster, { alarms: [...cluster.committed.alarms, { memberId, alarm }] });

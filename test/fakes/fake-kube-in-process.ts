@@ -17,7 +17,7 @@ import {
   type WatchEvent,
 } from '../../runtime/ports/kube.ts';
 import type { Json, JsonObject } from './fake-kube-schema.ts';
-import { type Change, idOf, type Obj, Refusal, type Store, type Write } from './fake-kube-store.ts';
+import { type Change, idOf, type Obj, StatusError, type Store, type Write } from './fake-kube-store.ts';
 
 export type InProcessKube = {
   kube: Kube;
@@ -39,8 +39,8 @@ const reasons: Readonly<Record<number, KubeErrorReason>> = {
 };
 
 /** Converts a rejection to the error that the HTTP adapter would return for it. */
-const faultOf = (error: unknown, doing: string): KubeError => {
-  if (!(error instanceof Refusal)) return KubeError.from(error, doing);
+const toKubeError = (error: unknown, description: string): KubeError => {
+  if (!(error instanceof StatusError)) return KubeError.from(error, description);
   const { status, causes, message } = error;
   const reason: KubeErrorReason =
     status === 409 && error.reason === 'AlreadyExists'
@@ -52,10 +52,10 @@ const faultOf = (error: unknown, doing: string): KubeError => {
           : status === 422 && causes.some(({ field }) => field === 'metadata.uid')
             ? 'Conflict'
             : (reasons[status] ?? 'Unavailable');
-  return new KubeError(reason, `${doing}: ${reason} (${status}): ${message}`, { status });
+  return new KubeError(reason, `${description}: ${reason} (${status}): ${message}`, { status });
 };
 
-const selects = (selector: string | undefined): ((object: Obj) => boolean) => {
+const fieldSelector = (selector: string | undefined): ((object: Obj) => boolean) => {
   const terms = (selector ?? '').split(',').filter((term) => term !== '');
   return (object) =>
     terms.every((term) => {
@@ -68,7 +68,12 @@ const selects = (selector: string | undefined): ((object: Obj) => boolean) => {
     });
 };
 
-type Feed = { readonly kind: string; readonly pending: Change[]; look(): void; end(how: KubeError | 'cleanly'): void };
+type Feed = {
+  readonly kind: string;
+  readonly pending: Change[];
+  notify(): void;
+  end(how: KubeError | 'cleanly'): void;
+};
 
 export const kubeInProcess = (store: Store): InProcessKube => {
   const feeds = new Set<Feed>();
@@ -79,13 +84,13 @@ export const kubeInProcess = (store: Store): InProcessKube => {
   const plain = (value: unknown): JsonObject => JSON.parse(JSON.stringify(value)) as JsonObject;
 
   /** Runs a call asynchronously, so that it only takes effect once the caller yields, as over a network. */
-  const call = async <T>(doing: string, options: CallOptions | undefined, work: () => T): Promise<T> => {
+  const call = async <T>(description: string, options: CallOptions | undefined, work: () => T): Promise<T> => {
     await Promise.resolve();
-    if (options?.signal?.aborted) throw new KubeError('Cancelled', `${doing}: Cancelled by the caller`);
+    if (options?.signal?.aborted) throw new KubeError('Cancelled', `${description}: Cancelled by the caller`);
     try {
       return work();
     } catch (error) {
-      throw faultOf(error, doing);
+      throw toKubeError(error, description);
     }
   };
 
@@ -93,10 +98,10 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     ref: Ref<T>,
     request: Write,
     subresource: string | undefined,
-    doing: string,
+    description: string,
   ): Stored<T> => {
     if (ref.resource.namespaced && ref.namespace === undefined) {
-      throw new KubeError('BadRequest', `${doing}: BadRequest: ${ref.resource.plural} need a namespace`);
+      throw new KubeError('BadRequest', `${description}: BadRequest: ${ref.resource.plural} need a namespace`);
     }
     const { object } = store.write(ref, request, subresource);
     const sent = request.kind === 'merge' || request.kind === 'apply' ? request.body.metadata : undefined;
@@ -104,7 +109,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     if (intended !== undefined && intended !== object.metadata.uid) {
       throw new KubeError(
         'Conflict',
-        `${doing}: Conflict: expected uid ${String(intended)}, but wrote to ${object.metadata.uid}`,
+        `${description}: Conflict: expected uid ${String(intended)}, but wrote to ${object.metadata.uid}`,
       );
     }
     return read<T>(object);
@@ -126,7 +131,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     list: (resource, options = {}) =>
       call(`list ${resource.plural}`, options, () => {
         const byLabel = labelSelector(options.labelSelector);
-        const byField = selects(options.fieldSelector);
+        const byField = fieldSelector(options.fieldSelector);
         return {
           items: store
             .list(resource, options.namespace)
@@ -152,26 +157,26 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     apply: (resource, object, options) => {
       const { name = '', namespace } = object.metadata ?? {};
       const ref = { resource, name, ...present({ namespace }) };
-      const doing = nameOf('apply', ref, options.subresource);
+      const description = nameOf('apply', ref, options.subresource);
       const request: Write = {
         kind: 'apply',
         body: typed(resource, object),
         manager: options.fieldManager,
         force: options.force ?? false,
       };
-      return call(doing, options, () => write(ref, request, options.subresource, doing));
+      return call(description, options, () => write(ref, request, options.subresource, description));
     },
 
     mergePatch: (ref, patch, options = {}) => {
-      const doing = nameOf('patch', ref, options.subresource);
+      const description = nameOf('patch', ref, options.subresource);
       const request: Write = { kind: 'merge', body: plain(patch), manager: options.fieldManager ?? 'unknown' };
-      return call(doing, options, () => write(ref, request, options.subresource, doing));
+      return call(description, options, () => write(ref, request, options.subresource, description));
     },
 
     jsonPatch: (ref, operations, options = {}) => {
-      const doing = nameOf('patch', ref, options.subresource);
+      const description = nameOf('patch', ref, options.subresource);
       const request: Write = { kind: 'json', body: operations, manager: options.fieldManager ?? 'unknown' };
-      return call(doing, options, () => write(ref, request, options.subresource, doing));
+      return call(description, options, () => write(ref, request, options.subresource, description));
     },
 
     delete: async (ref, options = {}) => {
@@ -190,27 +195,27 @@ export const kubeInProcess = (store: Store): InProcessKube => {
       resource: Resource<T>,
       options: Parameters<Kube['watch']>[1],
     ): AsyncGenerator<WatchEvent<T>> {
-      const doing = `watch ${resource.plural}`;
+      const description = `watch ${resource.plural}`;
       const { signal } = options;
-      if (signal.aborted) throw new KubeError('Cancelled', `${doing}: Cancelled by the caller`);
+      if (signal.aborted) throw new KubeError('Cancelled', `${description}: Cancelled by the caller`);
       const byLabel = labelSelector(options.labelSelector);
-      const byField = selects(options.fieldSelector);
+      const byField = fieldSelector(options.fieldSelector);
       const matches = (object: Obj): boolean => byLabel(object.metadata.labels) && byField(object);
       const missed = store.since(BigInt(options.resourceVersion));
-      if (missed === undefined) throw new KubeError('Gone', `${doing}: Gone (410): too old resource version`);
+      if (missed === undefined) throw new KubeError('Gone', `${description}: Gone (410): too old resource version`);
       let wake = Promise.withResolvers<void>();
       let ending: KubeError | 'cleanly' | undefined;
       const kind = idOf(resource);
       const feed: Feed = {
         kind,
         pending: missed.filter((change) => idOf(change.resource) === kind),
-        look: () => wake.resolve(),
+        notify: () => wake.resolve(),
         end: (how) => {
           ending ??= how;
           wake.resolve();
         },
       };
-      const abort = (): void => feed.end(new KubeError('Cancelled', `${doing}: Cancelled by the caller`));
+      const abort = (): void => feed.end(new KubeError('Cancelled', `${description}: Cancelled by the caller`));
       signal.addEventListener('abort', abort, { once: true });
       const timer = setTimeout(() => feed.end('cleanly'), options.timeoutSeconds * 1_000);
       timer.unref();
@@ -247,7 +252,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     for (const feed of feeds) {
       if (feed.kind !== kind) continue;
       feed.pending.push(change);
-      if (!watchesHeld) feed.look();
+      if (!watchesHeld) feed.notify();
     }
   });
 
@@ -258,7 +263,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     },
     release: () => {
       watchesHeld = false;
-      for (const feed of feeds) feed.look();
+      for (const feed of feeds) feed.notify();
     },
     expireWatches: () => {
       for (const feed of [...feeds]) feed.end(new KubeError('Gone', 'watch: Gone (410): too old resource version'));

@@ -93,10 +93,10 @@ const withCrossplaneFields = (schema: Schema): Schema => ({
 /** The schemas of our own kinds, keyed by `group/version/plural`. */
 export const ownSchemas = (root = path.resolve(import.meta.dirname, '../..')): Map<string, Schema> => {
   const found = new Map<string, Schema>();
-  for (const folder of ['runtime/crds', 'xrds']) {
-    for (const file of readdirSync(path.join(root, folder))) {
+  for (const directory of ['runtime/crds', 'xrds']) {
+    for (const file of readdirSync(path.join(root, directory))) {
       if (!file.endsWith('.yaml')) continue;
-      const { kind, spec } = parse(readFileSync(path.join(root, folder, file), 'utf8')) as Definition;
+      const { kind, spec } = parse(readFileSync(path.join(root, directory, file), 'utf8')) as Definition;
       for (const version of spec.versions) {
         const schema = version.schema.openAPIV3Schema;
         found.set(
@@ -113,14 +113,14 @@ export const ownSchemas = (root = path.resolve(import.meta.dirname, '../..')): M
  * Values that have already passed validation, with their schema. Most of an updated object was validated by an earlier
  * write.
  */
-const sound = new WeakMap<object, Schema>();
+const validated = new WeakMap<object, Schema>();
 
 /** Prunes unknown fields and applies defaults. The top-level `metadata` is left unchanged. */
-export const conform = <T extends Json>(schema: Schema, value: T, root = true): T => {
-  if (typeof value !== 'object' || value === null || sound.get(value) === schema) return value;
+export const pruneAndDefault = <T extends Json>(schema: Schema, value: T, root = true): T => {
+  if (typeof value !== 'object' || value === null || validated.get(value) === schema) return value;
   if (Array.isArray(value)) {
     const { items } = schema;
-    return items === undefined ? value : (value.map((item) => conform(items, item, false)) as T);
+    return items === undefined ? value : (value.map((item) => pruneAndDefault(items, item, false)) as T);
   }
   const result: JsonObject = { ...value };
   for (const [key, property] of Object.entries(schema.properties ?? {})) {
@@ -129,9 +129,9 @@ export const conform = <T extends Json>(schema: Schema, value: T, root = true): 
   for (const [key, child] of Object.entries(result)) {
     if (root && ['apiVersion', 'kind', 'metadata'].includes(key)) continue;
     const known = schema.properties?.[key];
-    if (known !== undefined) result[key] = conform(known, child, false);
+    if (known !== undefined) result[key] = pruneAndDefault(known, child, false);
     else if (isObject(schema.additionalProperties)) {
-      result[key] = conform(schema.additionalProperties as Schema, child, false);
+      result[key] = pruneAndDefault(schema.additionalProperties as Schema, child, false);
     } else if (schema['x-kubernetes-preserve-unknown-fields'] !== true && schema.additionalProperties !== true) {
       delete result[key];
     }
@@ -142,7 +142,7 @@ export const conform = <T extends Json>(schema: Schema, value: T, root = true): 
 const patterns = new Map<string, RegExp>();
 
 /** Caches compiled patterns, because a scenario checks the same ones thousands of times. */
-const patternOf = (source: string): RegExp => {
+const compilePattern = (source: string): RegExp => {
   const pattern = patterns.get(source) ?? new RegExp(source);
   patterns.set(source, pattern);
   return pattern;
@@ -160,8 +160,8 @@ const typeOf = (value: Json): string =>
 /**
  * Returns validation errors, worded like the API server's. CEL rules are left to the tests against a real API server.
  */
-export const faultsOf = (schema: Schema, value: Json, at = ''): string[] => {
-  if (typeof value === 'object' && value !== null && sound.get(value) === schema) return [];
+export const validationErrors = (schema: Schema, value: Json, at = ''): string[] => {
+  if (typeof value === 'object' && value !== null && validated.get(value) === schema) return [];
   const type = typeOf(value);
   if (value === null) return schema.nullable === true ? [] : [`${at}: Invalid value: null`];
   if (schema['x-kubernetes-int-or-string'] === true) {
@@ -170,36 +170,41 @@ export const faultsOf = (schema: Schema, value: Json, at = ''): string[] => {
   if (schema.type !== undefined && schema.type !== type && !(schema.type === 'number' && type === 'integer')) {
     return [`${at}: Invalid value: "${type}": must be of type ${schema.type}`];
   }
-  const faults: string[] = [];
-  const wrong = (why: string): void => void faults.push(`${at}: Invalid value: ${JSON.stringify(value)}: ${why}`);
-  if (schema.enum !== undefined && !schema.enum.includes(value)) wrong(`supported values: ${schema.enum.join(', ')}`);
+  const errors: string[] = [];
+  const addError = (why: string): void => void errors.push(`${at}: Invalid value: ${JSON.stringify(value)}: ${why}`);
+  if (schema.enum !== undefined && !schema.enum.includes(value))
+    addError(`supported values: ${schema.enum.join(', ')}`);
   if (typeof value === 'string') {
-    if (schema.pattern !== undefined && !patternOf(schema.pattern).test(value)) wrong(`should match ${schema.pattern}`);
-    if (schema.minLength !== undefined && value.length < schema.minLength) wrong(`at least ${schema.minLength} chars`);
-    if (schema.maxLength !== undefined && value.length > schema.maxLength) wrong(`at most ${schema.maxLength} chars`);
+    if (schema.pattern !== undefined && !compilePattern(schema.pattern).test(value))
+      addError(`should match ${schema.pattern}`);
+    if (schema.minLength !== undefined && value.length < schema.minLength)
+      addError(`at least ${schema.minLength} chars`);
+    if (schema.maxLength !== undefined && value.length > schema.maxLength)
+      addError(`at most ${schema.maxLength} chars`);
   }
   if (typeof value === 'number') {
-    if (schema.minimum !== undefined && value < schema.minimum) wrong(`at least ${schema.minimum}`);
-    if (schema.maximum !== undefined && value > schema.maximum) wrong(`at most ${schema.maximum}`);
+    if (schema.minimum !== undefined && value < schema.minimum) addError(`at least ${schema.minimum}`);
+    if (schema.maximum !== undefined && value > schema.maximum) addError(`at most ${schema.maximum}`);
   }
   if (Array.isArray(value)) {
-    if (schema.minItems !== undefined && value.length < schema.minItems) wrong(`at least ${schema.minItems} items`);
-    if (schema.maxItems !== undefined && value.length > schema.maxItems) wrong(`at most ${schema.maxItems} items`);
+    if (schema.minItems !== undefined && value.length < schema.minItems) addError(`at least ${schema.minItems} items`);
+    if (schema.maxItems !== undefined && value.length > schema.maxItems) addError(`at most ${schema.maxItems} items`);
     const { items } = schema;
-    if (items !== undefined) value.forEach((item, n) => void faults.push(...faultsOf(items, item, `${at}[${n}]`)));
+    if (items !== undefined)
+      value.forEach((item, n) => void errors.push(...validationErrors(items, item, `${at}[${n}]`)));
   }
   if (isObject(value)) {
-    for (const key of schema.required ?? []) if (value[key] === undefined) faults.push(`${at}.${key}: Required value`);
+    for (const key of schema.required ?? []) if (value[key] === undefined) errors.push(`${at}.${key}: Required value`);
     for (const [key, child] of Object.entries(value)) {
       const known =
         schema.properties?.[key] ??
         (isObject(schema.additionalProperties) ? (schema.additionalProperties as Schema) : undefined);
       if (known !== undefined && !(at === '' && key === 'metadata'))
-        faults.push(...faultsOf(known, child, `${at}.${key}`));
+        errors.push(...validationErrors(known, child, `${at}.${key}`));
     }
   }
-  if (typeof value === 'object' && faults.length === 0) sound.set(value, schema);
-  return faults;
+  if (typeof value === 'object' && errors.length === 0) validated.set(value, schema);
+  return errors;
 };
 
 export type ListType = { kind: 'map'; keys: string[] } | { kind: 'set' } | { kind: 'atomic' };

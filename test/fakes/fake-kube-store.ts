@@ -1,6 +1,6 @@
 /**
  * The fake API server without its HTTP layer: objects, resource versions, history, finalizers, graceful deletion,
- * garbage collection and namespaces. A rejected request throws a {@link Refusal} with the status and reason that a real
+ * garbage collection and namespaces. A rejected request throws a {@link StatusError} with the status and reason that a real
  * server would return.
  */
 
@@ -11,16 +11,16 @@ import { present } from '../../api/present.ts';
 import { apiVersionOf, type JsonPatchOperation, type Resource, resources } from '../../runtime/ports/kube.ts';
 import { applyFields, conflictsOf, type ListTypes, type Owners, takeFields } from './fake-kube-apply.ts';
 import {
-  conform,
   copyJson,
-  faultsOf,
   freezeJson,
   isObject,
   type Json,
   type JsonObject,
   listTypeAt,
   ownSchemas,
+  pruneAndDefault,
   type Schema,
+  validationErrors,
 } from './fake-kube-schema.ts';
 
 export type Meta = JsonObject & {
@@ -36,11 +36,11 @@ export type Meta = JsonObject & {
 };
 export type Obj = JsonObject & { apiVersion: string; kind: string; metadata: Meta };
 
-export class Refusal extends Error {
+export class StatusError extends Error {
   readonly status: number;
   readonly reason: string;
   readonly causes: { reason: string; message: string; field?: string }[];
-  constructor(status: number, reason: string, message: string, causes: Refusal['causes'] = []) {
+  constructor(status: number, reason: string, message: string, causes: StatusError['causes'] = []) {
     super(message);
     this.status = status;
     this.reason = reason;
@@ -72,7 +72,7 @@ export type StoreOptions = {
   /** `false` disables the simulated garbage collector, namespace controller and PVC protection. */
   garbageCollection?: boolean;
   /** Generates UIDs, for deterministic runs. Defaults to random UIDs. */
-  drawUid?: () => string;
+  generateUid?: () => string;
   /** With `false`, only server-side apply tracks field ownership, which makes the store three times faster. */
   ownedUpdates?: boolean;
 };
@@ -121,7 +121,7 @@ const patchJson = (object: JsonObject, operations: readonly JsonPatchOperation[]
     // The library mutates both arguments, so pass copies. It rejects paths that lead to a prototype.
     return jsonpatch.applyPatch(copyJson(object), structuredClone([...operations]), true).newDocument;
   } catch {
-    throw new Refusal(422, 'Invalid', 'the server rejected our request due to an error in our request');
+    throw new StatusError(422, 'Invalid', 'the server rejected our request due to an error in our request');
   }
 };
 
@@ -149,15 +149,15 @@ export type Store = {
   list(resource: Resource, namespace?: string): Obj[];
   create(resource: Resource, body: JsonObject, manager: string, dryRun?: boolean): Obj;
   /**
-   * Simulates admission control: `check` is called for each new object and may mutate it or throw a {@link Refusal}.
+   * Simulates admission control: `check` is called for each new object and may mutate it or throw a {@link StatusError}.
    */
-  admitBy(check: ((object: Obj) => void) | undefined): void;
+  setAdmission(check: ((object: Obj) => void) | undefined): void;
   write(key: Key, write: Write, subresource?: string): { object: Obj; created: boolean };
   delete(key: Key, request?: DeleteRequest): Obj;
   /** Creates or replaces an object, including its status, without validation. */
   put(resource: Resource, body: JsonObject): Obj;
   /** Removes the object immediately, ignoring finalizers. */
-  vanish(key: Key): void;
+  forceRemove(key: Key): void;
   /** The changes after `version`, or undefined if that version has been compacted. */
   since(version: bigint): Change[] | undefined;
   /** Discards the history, so that watches from an older version get 410 Gone. */
@@ -171,7 +171,7 @@ let schemasOnce: Map<string, Schema> | undefined;
 
 export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   const now = options.now ?? Date.now;
-  const drawUid = options.drawUid ?? randomUUID;
+  const generateUid = options.generateUid ?? randomUUID;
   schemasOnce ??= ownSchemas();
   const schemas = schemasOnce;
   const take: typeof takeFields = (...given) => {
@@ -180,7 +180,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   const entries = new Map<string, Entry>();
   /** Cache of the sorted objects of each kind, invalidated on change. Tests list far more often than they write. */
   const lists = new Map<string, readonly Obj[]>();
-  const dead = new Set<string>();
+  const deletedUids = new Set<string>();
   const listeners = new Set<(change: Change) => void>();
   let admission: ((object: Obj) => void) | undefined;
   let history: Change[] = [];
@@ -188,7 +188,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   let version = 100n;
 
   const stamp = (): string => new Date(Math.floor(now() / 1000) * 1000).toISOString().replace('.000Z', 'Z');
-  const place = (key: Key): string =>
+  const entryKey = (key: Key): string =>
     `${idOf(key.resource)}|${key.resource.namespaced ? (key.namespace ?? '') : ''}|${key.name}`;
   const schemaOf = (resource: Resource): Schema | undefined => schemas.get(idOf(resource));
   const typesOf =
@@ -208,9 +208,9 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
 
   const remove = (entry: Entry): void => {
     const key = keyOf(entry);
-    entries.delete(place(key));
+    entries.delete(entryKey(key));
     lists.delete(idOf(entry.resource));
-    dead.add(entry.object.metadata.uid);
+    deletedUids.add(entry.object.metadata.uid);
     version += 1n;
     const metadata = { ...entry.object.metadata, resourceVersion: String(version) };
     const object = freezeJson({ ...entry.object, metadata });
@@ -243,13 +243,13 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     next.metadata.resourceVersion = String(version);
     freezeJson(next);
     lists.delete(idOf(resource));
-    entries.set(place({ resource, namespace: next.metadata.namespace, name: next.metadata.name }), {
+    entries.set(entryKey({ resource, namespace: next.metadata.namespace, name: next.metadata.name }), {
       resource,
       object: next,
       owners,
     });
     publish({ version, resource, type: before === undefined ? 'ADDED' : 'MODIFIED', object: next, before });
-    const entryNow = entries.get(place({ resource, namespace: next.metadata.namespace, name: next.metadata.name }));
+    const entryNow = entries.get(entryKey({ resource, namespace: next.metadata.namespace, name: next.metadata.name }));
     if (next.metadata.deletionTimestamp !== undefined && entryNow !== undefined && releasable(entryNow))
       remove(entryNow);
     return next;
@@ -266,23 +266,23 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   };
 
   const validate = (schema: Schema, resource: Resource, object: Obj): void => {
-    const faults = faultsOf(schema, object);
-    if (faults.length > 0) {
-      throw new Refusal(
+    const errors = validationErrors(schema, object);
+    if (errors.length > 0) {
+      throw new StatusError(
         422,
         'Invalid',
-        `${object.kind}.${resource.group} "${object.metadata.name}" is invalid: ${faults.join(', ')}`,
-        faults.map((message) => ({ reason: 'FieldValueInvalid', message })),
+        `${object.kind}.${resource.group} "${object.metadata.name}" is invalid: ${errors.join(', ')}`,
+        errors.map((message) => ({ reason: 'FieldValueInvalid', message })),
       );
     }
   };
 
   const admitNamespace = (resource: Resource, namespace: string | undefined, name: string): void => {
     if (!resource.namespaced) return;
-    const home = entries.get(place({ resource: resources.namespaces, name: namespace ?? '' }));
-    if (home === undefined) throw new Refusal(404, 'NotFound', `namespaces "${namespace}" not found`);
-    if (home.object.metadata.deletionTimestamp !== undefined) {
-      throw new Refusal(
+    const namespaceEntry = entries.get(entryKey({ resource: resources.namespaces, name: namespace ?? '' }));
+    if (namespaceEntry === undefined) throw new StatusError(404, 'NotFound', `namespaces "${namespace}" not found`);
+    if (namespaceEntry.object.metadata.deletionTimestamp !== undefined) {
+      throw new StatusError(
         403,
         'Forbidden',
         `${groupResource(resource)} "${name}" is forbidden: unable to create new content in namespace ${namespace} because it is being terminated`,
@@ -297,7 +297,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     }
   };
 
-  const make = (resource: Resource, body: JsonObject, trusted: boolean): Obj => {
+  const buildObject = (resource: Resource, body: JsonObject, trusted: boolean): Obj => {
     const sent = copyJson(body);
     const meta = (isObject(sent.metadata ?? null) ? sent.metadata : {}) as JsonObject;
     const name =
@@ -309,7 +309,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
       metadata: {
         ...meta,
         name,
-        uid: drawUid(),
+        uid: generateUid(),
         resourceVersion: '',
         creationTimestamp: stamp(),
       },
@@ -333,15 +333,15 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   const admit = (resource: Resource, object: Obj): Obj => {
     const schema = schemaOf(resource);
     if (schema === undefined) return object;
-    const admitted = conform(schema, object);
+    const admitted = pruneAndDefault(schema, object);
     validate(schema, resource, admitted);
     return admitted;
   };
 
-  const guard = (key: Key, live: Obj, sent: JsonObject, subresource: string | undefined): void => {
+  const checkPreconditions = (key: Key, live: Obj, sent: JsonObject, subresource: string | undefined): void => {
     const meta = (isObject(sent.metadata ?? null) ? sent.metadata : {}) as JsonObject;
     if (meta.resourceVersion !== undefined && meta.resourceVersion !== live.metadata.resourceVersion) {
-      throw new Refusal(
+      throw new StatusError(
         409,
         'Conflict',
         `Operation cannot be fulfilled on ${groupResource(key.resource)} "${key.name}": the object has been modified; please apply your changes to the latest version and try again`,
@@ -351,14 +351,14 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     if (subresource !== undefined && schemaOf(key.resource) !== undefined) return;
     if (meta.uid !== undefined && meta.uid !== live.metadata.uid) {
       const why = `Invalid value: "${String(meta.uid)}": field is immutable`;
-      throw new Refusal(422, 'Invalid', `${live.kind} "${key.name}" is invalid: metadata.uid: ${why}`, [
+      throw new StatusError(422, 'Invalid', `${live.kind} "${key.name}" is invalid: metadata.uid: ${why}`, [
         { reason: 'FieldValueInvalid', message: why, field: 'metadata.uid' },
       ]);
     }
   };
 
-  const notFound = (key: Key): Refusal =>
-    new Refusal(404, 'NotFound', `${groupResource(key.resource)} "${key.name}" not found`);
+  const notFound = (key: Key): StatusError =>
+    new StatusError(404, 'NotFound', `${groupResource(key.resource)} "${key.name}" not found`);
 
   /** Keeps only the changes that a write to this (sub)resource is allowed to make. */
   const restrict = (resource: Resource, live: Obj, next: Obj, subresource: string | undefined): Obj => {
@@ -383,7 +383,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     }
     const added = (result.metadata.finalizers ?? []).filter((f) => !(live.metadata.finalizers ?? []).includes(f));
     if (live.metadata.deletionTimestamp !== undefined && added.length > 0) {
-      throw new Refusal(
+      throw new StatusError(
         422,
         'Invalid',
         `metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers ${JSON.stringify(added)}`,
@@ -405,21 +405,21 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     const { resource } = key;
     const types = typesOf(resource);
     const who = `${request.manager}/${request.kind === 'apply' ? 'Apply' : 'Update'}${subresource === undefined ? '' : `/${subresource}`}`;
-    const entry = entries.get(place(key));
+    const entry = entries.get(entryKey(key));
     if (entry === undefined) {
       if (request.kind !== 'apply' || subresource !== undefined) throw notFound(key);
       const uid = isObject(request.body.metadata ?? null) ? (request.body.metadata as JsonObject).uid : undefined;
       if (uid !== undefined) {
-        throw new Refusal(
+        throw new StatusError(
           409,
           'Conflict',
           `Operation cannot be fulfilled on ${groupResource(resource)} "${key.name}": uid mismatch: the provided object specified uid ${String(uid)}, and no existing object was found`,
         );
       }
       admitNamespace(resource, key.namespace, key.name);
-      const made = make(resource, request.body, false);
-      if (key.namespace !== undefined && resource.namespaced) made.metadata.namespace = key.namespace;
-      const object = admit(resource, made);
+      const built = buildObject(resource, request.body, false);
+      if (key.namespace !== undefined && resource.namespaced) built.metadata.namespace = key.namespace;
+      const object = admit(resource, built);
       const owners: Owners = new Map();
       applyFields({}, relevant(resource, copyJson(request.body), undefined), owners, who, types);
       const created = commit(undefined, resource, object, owners);
@@ -430,11 +430,11 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     const owners = cloneOwners(entry.owners);
     let next: Obj;
     if (request.kind === 'apply') {
-      guard(key, live, request.body, subresource);
+      checkPreconditions(key, live, request.body, subresource);
       const sent = relevant(resource, copyJson(request.body), subresource);
       const conflicts = conflictsOf(live, sent, owners, who, types);
       if (conflicts.length > 0 && !request.force) {
-        throw new Refusal(
+        throw new StatusError(
           409,
           'Conflict',
           `Apply failed with ${conflicts.length} conflict${conflicts.length === 1 ? '' : 's'}: ${conflicts.map((c) => `conflict with "${c.manager}": ${c.field}`).join(', ')}`,
@@ -455,7 +455,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
           : request.kind === 'merge'
             ? (mergePatch(live, request.body) as JsonObject)
             : copyJson(request.body);
-      guard(key, live, changed, subresource);
+      checkPreconditions(key, live, changed, subresource);
       next = restrict(resource, live, changed as Obj, subresource);
       take(live, next, owners, who, types);
     }
@@ -495,11 +495,11 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
         const { metadata } = object;
         const deleting = metadata.deletionTimestamp !== undefined;
         // Fast path: this runs after every write, and most writes delete nothing.
-        if (!deleting && (dead.size === 0 || metadata.ownerReferences === undefined)) continue;
-        if (entries.get(place(keyOf(entry))) !== entry) continue;
+        if (!deleting && (deletedUids.size === 0 || metadata.ownerReferences === undefined)) continue;
+        if (entries.get(entryKey(keyOf(entry))) !== entry) continue;
         if (!deleting) {
           const owners = (metadata.ownerReferences ?? []) as (JsonObject & { uid: string })[];
-          const living = owners.filter(({ uid }) => !dead.has(uid));
+          const living = owners.filter(({ uid }) => !deletedUids.has(uid));
           if (living.length === owners.length) continue;
           if (living.length === 0) markDeleted(entry, {});
           else {
@@ -533,7 +533,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
               (owner) => owner.uid === metadata.uid && owner.blockOwnerDeletion === true,
             ),
           );
-          if (blocking.every((other) => !entries.has(place(keyOf(other))))) release('foregroundDeletion');
+          if (blocking.every((other) => !entries.has(entryKey(keyOf(other))))) release('foregroundDeletion');
         } else if (finalizers.includes('orphan')) {
           for (const other of dependents) {
             const next = copyJson(other.object);
@@ -551,8 +551,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
             if (phase === 'Succeeded' || phase === 'Failed') return false;
             const volumes = ((other.object.spec as JsonObject | undefined)?.volumes ?? []) as JsonObject[];
             return volumes.some(
-              ({ persistentVolumeClaim: etcdCluster }) =>
-                isObject(etcdCluster ?? null) && (etcdCluster as JsonObject).claimName === metadata.name,
+              ({ persistentVolumeClaim: pvc }) =>
+                isObject(pvc ?? null) && (pvc as JsonObject).claimName === metadata.name,
             );
           });
           if (!used) release(PVC_PROTECTION);
@@ -580,25 +580,25 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
       return version;
     },
 
-    get: (key) => entries.get(place(key))?.object,
+    get: (key) => entries.get(entryKey(key))?.object,
 
     list: (resource, namespace) =>
       sorted(resource).filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
 
-    admitBy: (check) => {
+    setAdmission: (check) => {
       admission = check;
     },
 
     create: (resource, body, manager, dryRun = false) => {
-      const made = make(resource, body, false);
-      const { name, namespace } = made.metadata;
+      const built = buildObject(resource, body, false);
+      const { name, namespace } = built.metadata;
       admitNamespace(resource, namespace, name);
-      admission?.(made);
+      admission?.(built);
       const key = { resource, namespace, name };
-      if (entries.has(place(key))) {
-        throw new Refusal(409, 'AlreadyExists', `${groupResource(resource)} "${name}" already exists`);
+      if (entries.has(entryKey(key))) {
+        throw new StatusError(409, 'AlreadyExists', `${groupResource(resource)} "${name}" already exists`);
       }
-      const object = admit(resource, made);
+      const object = admit(resource, built);
       if (dryRun) return object;
       const owners: Owners = new Map();
       take({}, object, owners, `${manager}/Update`, typesOf(resource));
@@ -610,7 +610,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     write,
 
     delete: (key, request = {}) => {
-      const entry = entries.get(place(key));
+      const entry = entries.get(entryKey(key));
       if (entry === undefined) throw notFound(key);
       const { metadata } = entry.object;
       for (const [what, wanted, found] of [
@@ -618,7 +618,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
         ['ResourceVersion', request.resourceVersion, metadata.resourceVersion],
       ] as const) {
         if (wanted !== undefined && wanted !== found) {
-          throw new Refusal(
+          throw new StatusError(
             409,
             'Conflict',
             `Operation cannot be fulfilled on ${groupResource(key.resource)} "${key.name}": the ${what} in the precondition (${wanted}) does not match the ${what} in record (${found}). The object might have been deleted and then recreated`,
@@ -631,9 +631,9 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     },
 
     put: (resource, body) => {
-      const object = make(resource, body, true);
+      const object = buildObject(resource, body, true);
       const key = { resource, namespace: object.metadata.namespace, name: object.metadata.name };
-      const entry = entries.get(place(key));
+      const entry = entries.get(entryKey(key));
       if (entry !== undefined) {
         const { uid, creationTimestamp, resourceVersion, generation } = entry.object.metadata;
         Object.assign(object.metadata, { uid, creationTimestamp, resourceVersion });
@@ -646,8 +646,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
       return stored;
     },
 
-    vanish: (key) => {
-      const entry = entries.get(place(key));
+    forceRemove: (key) => {
+      const entry = entries.get(entryKey(key));
       if (entry !== undefined) remove(entry);
       sweep();
     },
@@ -666,7 +666,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
       return () => listeners.delete(listen);
     },
 
-    ownersOf: (key) => entries.get(place(key))?.owners,
+    ownersOf: (key) => entries.get(entryKey(key))?.owners,
   };
   for (const name of ['default', 'kube-system'])
     store.put(resources.namespaces, { metadata: { name }, status: { phase: 'Active' } });

@@ -27,17 +27,17 @@ const at = (name: string) => ({ namespace: 'default', name });
 describe('the fake API server', () => {
   let fake: FakeKube | undefined;
   afterEach(async () => fake?.close());
-  const begin = async (options?: FakeKubeOptions): Promise<FakeKube> => {
+  const startServer = async (options?: FakeKubeOptions): Promise<FakeKube> => {
     fake = await startFakeKube(options);
     return fake;
   };
 
   test('prunes unknown fields and rejects invalid values according to our CRDs', async () => {
-    const { kube } = await begin();
+    const { kube } = await startServer();
     const peer = { secretName: 'peers' };
     const spec = { ...member.spec, tls: { peer: { ...peer, surprise: 1 } } };
-    const made = await kube.create(etcdmembers, { ...member, spec } as never);
-    assert.deepEqual(made.spec.tls?.peer, peer);
+    const created = await kube.create(etcdmembers, { ...member, spec } as never);
+    assert.deepEqual(created.spec.tls?.peer, peer);
     const ref = { resource: etcdmembers, ...at('a-0') };
     const wrong = kube.mergePatch(ref, { status: { phase: 'Dancing' } }, { subresource: 'status' });
     await assert.rejects(wrong, (error) => isKubeError(error, 'Invalid') && /status\.phase/.test(error.message));
@@ -47,7 +47,7 @@ describe('the fake API server', () => {
   });
 
   test('increments the generation only when the spec changes', async () => {
-    const { kube } = await begin();
+    const { kube } = await startServer();
     const ref = { resource: etcdmembers, ...at('a-0') };
     assert.equal((await kube.create(etcdmembers, member)).metadata.generation, 1);
     await kube.mergePatch(ref, { status: { phase: 'Voter' } }, { subresource: 'status' });
@@ -56,7 +56,7 @@ describe('the fake API server', () => {
   });
 
   test('merges references by kind and name, and records an owner for each', async () => {
-    const { kube, state } = await begin();
+    const { kube, state } = await startServer();
     const { metadata } = await kube.create(etcdmembers, member);
     const refs = (...names: string[]) => ({
       metadata: { ...at('a-0'), uid: metadata.uid },
@@ -71,16 +71,16 @@ describe('the fake API server', () => {
   });
 
   test('writes the status of a same-named object despite a UID mismatch, like the real one', async () => {
-    const { kube, state } = await begin();
+    const { kube, state } = await startServer();
     await kube.create(etcdmembers, member);
     const uid = '00000000-0000-0000-0000-000000000000';
     const ref = { resource: etcdmembers, ...at('a-0') };
-    const unknownMember = kube.mergePatch(
+    const mismatched = kube.mergePatch(
       ref,
       { metadata: { uid }, status: { phase: 'Failed' } },
       { subresource: 'status' },
     );
-    await assert.rejects(unknownMember, (error) => isKubeError(error, 'Conflict'));
+    await assert.rejects(mismatched, (error) => isKubeError(error, 'Conflict'));
     assert.equal(state.get(etcdmembers, at('a-0'))?.status?.phase, 'Failed');
     const spec = kube.mergePatch(ref, { metadata: { uid }, spec: { version: '3.6.17' } });
     await assert.rejects(spec, (error) => isKubeError(error, 'Conflict'));
@@ -88,7 +88,7 @@ describe('the fake API server', () => {
   });
 
   test('keeps a deleted Pod until its kubelet has stopped it', async () => {
-    const { kube, state } = await begin();
+    const { kube, state } = await startServer();
     state.put(pods, { metadata: at('p'), spec: { nodeName: 'n1' } });
     await kube.delete({ resource: pods, ...at('p') });
     assert.notEqual(state.get(pods, at('p'))?.metadata.deletionTimestamp, undefined);
@@ -100,19 +100,19 @@ describe('the fake API server', () => {
   });
 
   test('keeps a deleted volume while a Pod uses it', async () => {
-    const { kube, state } = await begin();
+    const { kube, state } = await startServer();
     await kube.create(persistentvolumeclaims, { metadata: at('v') });
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'v' } }];
     state.put(pods, { metadata: at('p'), spec: { nodeName: 'n1', volumes } });
     assert.equal(await kube.delete({ resource: persistentvolumeclaims, ...at('v') }), 'deleted');
     assert.notEqual(state.get(persistentvolumeclaims, at('v')), undefined);
-    state.vanish(pods, at('p'));
+    state.forceRemove(pods, at('p'));
     assert.equal(state.get(persistentvolumeclaims, at('v')), undefined);
   });
 
   describe('with an owner', () => {
     const owned = async (finalizers: string[] = []) => {
-      const { kube, state } = await begin();
+      const { kube, state } = await startServer();
       const owner = state.put(etcdclusters, { metadata: at('a'), spec: {} });
       const ownerReferences = [
         { apiVersion: API_VERSION, kind: 'EtcdCluster', name: 'a', uid: owner.metadata.uid, blockOwnerDeletion: true },
@@ -129,7 +129,7 @@ describe('the fake API server', () => {
     });
 
     test('keeps an object that has another owner, and drops the reference to the deleted one', async () => {
-      const { state } = await begin();
+      const { state } = await startServer();
       const owners = ['a', 'b'].map((name) => {
         const { metadata } = state.put(etcdclusters, { metadata: at(name), spec: {} });
         return { apiVersion: API_VERSION, kind: 'EtcdCluster', name, uid: metadata.uid };
@@ -160,7 +160,7 @@ describe('the fake API server', () => {
   });
 
   test('empties a terminating namespace and waits for the finalizers of its objects', async () => {
-    const { kube, state } = await begin();
+    const { kube, state } = await startServer();
     state.namespace('home');
     state.put(configmaps, { metadata: { name: 'free', namespace: 'home' } });
     state.put(configmaps, { metadata: { name: 'held', namespace: 'home', finalizers: ['x.example/hold'] } });

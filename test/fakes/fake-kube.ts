@@ -22,7 +22,15 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { isObject, type Json, type JsonObject } from './fake-kube-schema.ts';
-import { type Change, fakeKubeStore, idOf, type Key, type Obj, Refusal, type StoreOptions } from './fake-kube-store.ts';
+import {
+  type Change,
+  fakeKubeStore,
+  idOf,
+  type Key,
+  type Obj,
+  StatusError,
+  type StoreOptions,
+} from './fake-kube-store.ts';
 
 export type ObservedRequest = {
   verb: KubeVerb | 'update';
@@ -97,7 +105,7 @@ export type FakeKube = {
     /** Simulates the kubelet stopping a deleted Pod, which removes the object. */
     podStopped(at: NamedIn): void;
     /** Removes the object immediately, ignoring finalizers. */
-    vanish(resource: Resource, at: NamedIn): void;
+    forceRemove(resource: Resource, at: NamedIn): void;
     namespace(name: string): void;
     /** The fields that each `manager/Apply` or `manager/Update` owns, as JSON paths. */
     ownersOf(resource: Resource, at: NamedIn): Map<string, Set<string>> | undefined;
@@ -186,7 +194,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
   let watchesHeld = false;
   let pagesExpired = 0n;
 
-  const answer = (
+  const respond = (
     response: ServerResponse,
     status: number,
     body: unknown,
@@ -197,27 +205,31 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     response.end(text);
   };
 
-  const statusBody = (refusal: Refusal, retryAfterSeconds?: number) => ({
+  const statusBody = (statusError: StatusError, retryAfterSeconds?: number) => ({
     kind: 'Status',
     apiVersion: 'v1',
     metadata: {},
     status: 'Failure',
-    message: refusal.message,
-    reason: refusal.reason,
+    message: statusError.message,
+    reason: statusError.reason,
     // A real server only includes a name if the object is missing. A 404 without one means that the path is not served.
-    details: { name: /"([^"]+)" not found$/.exec(refusal.message)?.[1], causes: refusal.causes, retryAfterSeconds },
-    code: refusal.status,
+    details: {
+      name: /"([^"]+)" not found$/.exec(statusError.message)?.[1],
+      causes: statusError.causes,
+      retryAfterSeconds,
+    },
+    code: statusError.status,
   });
 
-  const refuse = (response: ServerResponse, refusal: Refusal, retryAfterSeconds?: number): void =>
-    answer(
+  const refuse = (response: ServerResponse, statusError: StatusError, retryAfterSeconds?: number): void =>
+    respond(
       response,
-      refusal.status,
-      statusBody(refusal, retryAfterSeconds),
+      statusError.status,
+      statusBody(statusError, retryAfterSeconds),
       retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) },
     );
 
-  const tooOld = (): Refusal => new Refusal(410, 'Expired', 'too old resource version');
+  const tooOld = (): StatusError => new StatusError(410, 'Expired', 'too old resource version');
 
   const line = (watcher: Watcher, event: unknown): void => {
     if (!watcher.frozen) watcher.response.write(`${JSON.stringify(event)}\n`);
@@ -299,10 +311,10 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       watchers.delete(watcher);
     });
     if (!watchesHeld) catchUp(watcher);
-    for (const look of waiting) look();
+    for (const check of waiting) check();
   };
 
-  const answerList = (resource: Resource, namespace: string | undefined, query: URLSearchParams): Reply => {
+  const handleList = (resource: Resource, namespace: string | undefined, query: URLSearchParams): Reply => {
     const matches = selecting(query);
     const token = query.get('continue');
     const [at = String(store.version), after = ''] = token === null ? [] : (JSON.parse(token) as string[]);
@@ -336,7 +348,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     return contentType.startsWith('application/apply-patch') ? 'apply' : 'patch';
   };
 
-  const carryOut = (
+  const execute = (
     observed: ObservedRequest,
     target: { resource: Resource; namespace?: string; name?: string; subresource?: string },
     contentType: string,
@@ -346,24 +358,24 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     const { query, body } = observed;
     const manager = query.get('fieldManager') ?? 'unknown';
     if (name === undefined) {
-      if (observed.verb === 'list') return answerList(resource, namespace, query);
+      if (observed.verb === 'list') return handleList(resource, namespace, query);
       if (observed.verb === 'watch') {
         startWatch(resource, namespace, query, response);
         return undefined;
       }
       if (observed.verb === 'create') {
-        if (!isObject(body ?? null)) throw new Refusal(400, 'BadRequest', 'the body is not an object');
+        if (!isObject(body ?? null)) throw new StatusError(400, 'BadRequest', 'the body is not an object');
         const object = structuredClone(body as JsonObject);
         object.metadata = { ...(object.metadata as JsonObject), ...present({ namespace }) };
         return reply(201, store.create(resource, object, manager, query.get('dryRun') === 'All'));
       }
-      throw new Refusal(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');
+      throw new StatusError(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');
     }
     const key: Key = { resource, namespace, name };
     switch (observed.verb) {
       case 'get': {
         const object = store.get(key);
-        if (object === undefined) throw new Refusal(404, 'NotFound', `${resource.plural} "${name}" not found`);
+        if (object === undefined) throw new StatusError(404, 'NotFound', `${resource.plural} "${name}" not found`);
         return reply(200, object);
       }
       case 'delete': {
@@ -382,7 +394,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       }
       case 'apply': {
         if (query.get('fieldManager') === null) {
-          throw new Refusal(400, 'BadRequest', 'fieldManager is required for apply patch');
+          throw new StatusError(400, 'BadRequest', 'fieldManager is required for apply patch');
         }
         const force = query.get('force') === 'true';
         const done = store.write(key, { kind: 'apply', body: body as JsonObject, manager, force }, subresource);
@@ -397,11 +409,15 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       case 'update':
         return reply(200, store.write(key, { kind: 'replace', body: body as JsonObject, manager }, subresource).object);
       default:
-        throw new Refusal(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');
+        throw new StatusError(
+          405,
+          'MethodNotAllowed',
+          'the server does not allow this method on the requested resource',
+        );
     }
   };
 
-  const meets = (fault: Fault, observed: ObservedRequest): boolean =>
+  const matchesFault = (fault: Fault, observed: ObservedRequest): boolean =>
     (['verb', 'plural', 'namespace', 'name', 'subresource'] as const).every(
       (field) => fault[field] === undefined || fault[field] === observed[field],
     );
@@ -411,7 +427,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     const text = await read(request);
     const target = parsePath(url.pathname);
     if (target === undefined) {
-      refuse(response, new Refusal(404, 'NotFound', 'the server could not find the requested resource'));
+      refuse(response, new StatusError(404, 'NotFound', 'the server could not find the requested resource'));
       return;
     }
     const contentType = request.headers['content-type'] ?? '';
@@ -425,15 +441,15 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       body: text === '' ? undefined : (JSON.parse(text) as Json),
     };
     requests.push(observed);
-    const fault = faults.find((candidate) => candidate.left > 0 && meets(candidate, observed));
+    const fault = faults.find((candidate) => candidate.left > 0 && matchesFault(candidate, observed));
     if (fault !== undefined) {
       fault.left -= 1;
       fault.met += 1;
       switch (fault.how ?? 'refuse') {
         case 'refuse': {
           const status = fault.status ?? 500;
-          const refusal = new Refusal(status, fault.reason ?? '', fault.message ?? `injected ${status}`);
-          refuse(response, refusal, fault.retryAfterSeconds);
+          const statusError = new StatusError(status, fault.reason ?? '', fault.message ?? `injected ${status}`);
+          refuse(response, statusError, fault.retryAfterSeconds);
           return;
         }
         case 'hang':
@@ -444,7 +460,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
         case 'lose': {
           // The write takes effect, but the response is lost.
           try {
-            carryOut(observed, target, contentType, response);
+            execute(observed, target, contentType, response);
           } finally {
             request.socket.resetAndDestroy();
           }
@@ -453,10 +469,10 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       }
     }
     try {
-      const done = carryOut(observed, target, contentType, response);
-      if (done !== undefined) answer(response, done.status, done.body);
+      const done = execute(observed, target, contentType, response);
+      if (done !== undefined) respond(response, done.status, done.body);
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof StatusError)) throw error;
       refuse(response, error);
     }
   };
@@ -464,7 +480,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
   const server = createServer((request, response) => {
     handle(request, response).catch((error: unknown) => {
       const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      if (!response.headersSent) refuse(response, new Refusal(500, 'InternalError', message));
+      if (!response.headersSent) refuse(response, new StatusError(500, 'InternalError', message));
       else response.destroy();
     });
   });
@@ -500,7 +516,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       },
       delete: (resource, at, propagationPolicy) => void store.delete({ resource, ...at }, { propagationPolicy }),
       podStopped: (at) => void store.delete({ resource: resources.pods, ...at }, { gracePeriodSeconds: 0 }),
-      vanish: (resource, at) => store.vanish({ resource, ...at }),
+      forceRemove: (resource, at) => store.forceRemove({ resource, ...at }),
       namespace: (name) => void store.put(resources.namespaces, { metadata: { name }, status: { phase: 'Active' } }),
       ownersOf: (resource, at) => store.ownersOf({ resource, ...at }),
     },
@@ -546,13 +562,13 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     watching: count,
     watched: (plural, wanted = 1) =>
       new Promise((resolve) => {
-        const look = (): void => {
+        const check = (): void => {
           if (count(plural) < wanted) return;
-          waiting.delete(look);
+          waiting.delete(check);
           resolve();
         };
-        waiting.add(look);
-        look();
+        waiting.add(check);
+        check();
       }),
     close: async () => {
       clearInterval(ticking);

@@ -26,7 +26,7 @@ import {
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
-import { RESTORE_ORDER } from '../../runtime/core/restore/seeding.ts';
+import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import type { StoreLocation } from '../../runtime/core/store/location.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
 import type { Clock } from '../../runtime/ports/clock.ts';
@@ -61,29 +61,29 @@ export type FakeKubelet = {
   /** Brings the node back, as after a reboot. */
   restoreNode(node: string): void;
   /** Deletes the Node object of a lost node. Kubernetes garbage-collects its Pods after a delay. */
-  dropNode(node: string): void;
+  deleteNode(node: string): void;
   /** Applies the out-of-service taint to a lost node, so that Kubernetes removes its Pods immediately. */
-  declareOff(node: string): void;
+  markOutOfService(node: string): void;
   /** Cordons the node, or uncordons it with `back`. */
   cordon(node: string, back?: 'back'): void;
   /** Makes Pods with a matching name unschedulable. */
-  refuse(pattern: RegExp | undefined): void;
+  makeUnschedulable(pattern: RegExp | undefined): void;
   /** Leaves the volumes of Pods with a matching name unbound. */
-  starve(pattern: RegExp | undefined): void;
+  leaveUnbound(pattern: RegExp | undefined): void;
   /** Schedules Pods with a matching name but does not start etcd in them yet, as during a slow image pull. */
   pullSlowly(pattern: RegExp | undefined): void;
   /** Makes every further start of etcd in Pods with a matching name fail in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
   /** Keeps seed Pods with a matching name from completing. */
-  hold(pattern: RegExp | undefined): void;
+  holdSeedPods(pattern: RegExp | undefined): void;
   /** Makes Pods that fetch the snapshot at this URI fail with this message. */
-  spoil(uri: string, words: string): void;
+  failFetch(uri: string, args: string): void;
   /** From now on, seed Pods report this size for every snapshot. */
   reportSnapshotBytes(bytes: number): void;
   nodeOf(pod: string): string;
   clientURL(pod: string): string;
   /** The PEM certificate that the member presents at this address. */
-  shown(ip: string, port: number): string;
+  presentedCertificate(ip: string, port: number): string;
   /** The name of the fake etcd disk that holds the Pod's data. */
   diskOf(pod: string): string;
   /** Every start of etcd in order, with its `initial-cluster-state`. */
@@ -109,8 +109,8 @@ type PodRecord = {
   /** The PEM certificate currently mounted in each volume. Undefined until all Secrets exist. */
   mounted: ReadonlyMap<string, string> | undefined;
   /** The certificates annotation at the last Secret sync, and the time of the next sync. */
-  lookedFor: string | undefined;
-  lookAt: number;
+  syncedFor: string | undefined;
+  nextSyncAt: number;
 };
 
 export type FakeKubeletOptions = {
@@ -121,11 +121,11 @@ export type FakeKubeletOptions = {
   readonly nodes?: readonly string[];
 };
 
-type StoreOrder = { readonly source: StoreLocation; readonly opened?: boolean };
+type RestoreRequest = { readonly source: StoreLocation; readonly opened?: boolean };
 
 const MANAGER = 'kubelet';
 /** The kubelet propagates a Secret update to a Pod within this time. */
-const LOOK_MS = 60_000;
+const SECRET_SYNC_MS = 60_000;
 /** The default delay after which Kubernetes deletes the Pods of an unreachable node. */
 const EVICTION_MS = 300_000;
 /** How long Kubernetes waits for a deleted Node to reappear before it removes its Pods. */
@@ -138,13 +138,13 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   /** When Kubernetes deletes the Pods of each lost node. */
   const evictions = new Map<string, { readonly at: number; readonly force: boolean }>();
   const records = new Map<string, PodRecord>();
-  const spoiled = new Map<string, string>();
+  const fetchErrors = new Map<string, string>();
   let snapshotBytes = 1;
   const starts: { pod: string; state: string; ran: boolean }[] = [];
   const failures: (readonly [RegExp, StartFailure])[] = [];
   let placed = 0;
-  let refused: RegExp | undefined;
-  let starved: RegExp | undefined;
+  let unschedulable: RegExp | undefined;
+  let unbound: RegExp | undefined;
   let pulling: RegExp | undefined;
   let heldSeeds: RegExp | undefined;
   let changes = 0;
@@ -168,7 +168,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     store.put(resources.nodes, { metadata, spec, status: { conditions } } as unknown as Obj);
   };
   /** The node that this local volume is pinned to. */
-  const pinOf = (volume: Obj | undefined): string | undefined => {
+  const pinnedNode = (volume: Obj | undefined): string | undefined => {
     const name = (volume?.spec as { volumeName?: string } | undefined)?.volumeName;
     const found = name === undefined ? undefined : store.get({ resource: resources.persistentvolumes, name });
     return (found as unknown as PersistentVolume | undefined)?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]
@@ -196,10 +196,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     );
   };
 
-  const stopProcess = (own: PodRecord, how: 'stop' | 'kill'): void => {
-    const { process } = own;
+  const stopProcess = (record: PodRecord, how: 'stop' | 'kill'): void => {
+    const { process } = record;
     if (process?.running !== true) return;
-    const etcd = etcds.get(own);
+    const etcd = etcds.get(record);
     if (how === 'stop') etcd?.stop(process.clientURL);
     else etcd?.kill(process.clientURL);
   };
@@ -208,8 +208,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const claimName = (pod: Stored<Pod>): string | undefined =>
     pod.spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.persistentVolumeClaim?.claimName;
 
-  const conditions = (pod: Stored<Pod>, said: Record<string, { status: string; message?: string }>): PodCondition[] =>
-    Object.entries(said).map(([type, { status, message }]) => {
+  const conditions = (pod: Stored<Pod>, values: Record<string, { status: string; message?: string }>): PodCondition[] =>
+    Object.entries(values).map(([type, { status, message }]) => {
       const old = pod.status?.conditions?.find((one) => one.type === type);
       return {
         type,
@@ -221,21 +221,21 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   const schedule = (pod: Stored<Pod>): void => {
     const { namespace, name, uid } = pod.metadata;
-    const etcdCluster = claimName(pod);
+    const pvcName = claimName(pod);
     const volume =
-      etcdCluster === undefined
+      pvcName === undefined
         ? undefined
-        : store.get({ resource: resources.persistentvolumeclaims, namespace, name: etcdCluster });
-    const pin = pinOf(volume);
+        : store.get({ resource: resources.persistentvolumeclaims, namespace, name: pvcName });
+    const pin = pinnedNode(volume);
     const usable = nodes.filter((one) => !lost.has(one) && node(one)?.spec?.unschedulable !== true);
     const why =
-      refused?.test(name) === true
+      unschedulable?.test(name) === true
         ? '0/3 nodes are available: 3 Insufficient memory.'
-        : etcdCluster !== undefined && volume === undefined
-          ? `persistentvolumeclaim "${etcdCluster}" not found`
+        : pvcName !== undefined && volume === undefined
+          ? `persistentvolumeclaim "${pvcName}" not found`
           : volume?.metadata.deletionTimestamp !== undefined
-            ? `persistentvolumeclaim "${etcdCluster}" is being deleted`
-            : starved?.test(name) === true
+            ? `persistentvolumeclaim "${pvcName}" is being deleted`
+            : unbound?.test(name) === true
               ? 'waiting for the volume'
               : pin !== undefined && !usable.includes(pin)
                 ? `0/${nodes.length} nodes are available: 1 node(s) had untolerated taint, ${nodes.length - 1} node(s) didn't match PersistentVolume's node affinity.`
@@ -256,7 +256,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       body: { spec: { nodeName: chosen } },
       manager: 'scheduler',
     });
-    const own: PodRecord = {
+    const record: PodRecord = {
       name,
       namespace: namespace ?? '',
       node: chosen,
@@ -271,41 +271,41 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       ended: true,
       evicted: false,
       mounted: undefined,
-      lookedFor: undefined,
-      lookAt: 0,
+      syncedFor: undefined,
+      nextSyncAt: 0,
     };
-    records.set(uid, own);
-    etcds.set(own, options.etcdOf(pod));
+    records.set(uid, record);
+    etcds.set(record, options.etcdOf(pod));
   };
 
-  const start = (pod: Stored<Pod>, own: PodRecord): void => {
+  const start = (pod: Stored<Pod>, record: PodRecord): void => {
     const config = pod.metadata.annotations?.[ANNOTATIONS.config] ?? '';
     const image = pod.spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? '';
-    own.restartAt = undefined;
-    own.failure = failures.find(([pattern]) => pattern.test(own.name))?.[1];
-    if (own.failure?.waiting !== undefined) return;
-    own.starts += 1;
-    own.startedAt = stamp();
-    own.ended = false;
-    own.process = options.etcdOf(pod).start({
+    record.restartAt = undefined;
+    record.failure = failures.find(([pattern]) => pattern.test(record.name))?.[1];
+    if (record.failure?.waiting !== undefined) return;
+    record.starts += 1;
+    record.startedAt = stamp();
+    record.ended = false;
+    record.process = options.etcdOf(pod).start({
       configFile: config,
-      disk: own.disk,
+      disk: record.disk,
       version: image.slice(image.lastIndexOf(':v') + 2),
-      clientURL: `${/^listen-client-urls: "https:/m.test(config) ? 'https' : 'http'}://${own.ip}:${PORTS.client}`,
-      metricsURL: `http://${own.ip}:${PORTS.metrics}`,
+      clientURL: `${/^listen-client-urls: "https:/m.test(config) ? 'https' : 'http'}://${record.ip}:${PORTS.client}`,
+      metricsURL: `http://${record.ip}:${PORTS.metrics}`,
     });
-    if (own.failure !== undefined) stopProcess(own, 'kill');
+    if (record.failure !== undefined) stopProcess(record, 'kill');
     const state = /^initial-cluster-state: "(.*)"$/m.exec(config)?.[1] ?? '';
-    starts.push({ pod: pod.metadata.name, state, ran: own.process.running });
+    starts.push({ pod: pod.metadata.name, state, ran: record.process.running });
   };
 
   /** The kubelet restarts a container immediately after its first exit, and then with exponential backoff. */
-  const backOffMs = (own: PodRecord): number =>
-    own.starts <= 1 ? 0 : Math.min(300_000, 10_000 * 2 ** (own.starts - 2));
+  const backOffMs = (record: PodRecord): number =>
+    record.starts <= 1 ? 0 : Math.min(300_000, 10_000 * 2 ** (record.starts - 2));
 
-  const containerStatus = (pod: Stored<Pod>, own: PodRecord, ready: boolean): ContainerStatus => {
-    const running = own.process?.running === true;
-    const ended = own.lastExit;
+  const containerStatus = (pod: Stored<Pod>, record: PodRecord, ready: boolean): ContainerStatus => {
+    const running = record.process?.running === true;
+    const ended = record.lastExit;
     const last =
       ended === undefined
         ? {}
@@ -315,7 +315,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
                 exitCode: ended.exitCode,
                 reason: ended.reason ?? (ended.exitCode === 0 ? 'Completed' : 'Error'),
                 message: ended.terminationMessage.slice(-2048),
-                containerID: `containerd://${pod.metadata.uid}-${running ? own.starts - 1 : own.starts}`,
+                containerID: `containerd://${pod.metadata.uid}-${running ? record.starts - 1 : record.starts}`,
               },
             },
           };
@@ -324,17 +324,17 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       image: '',
       imageID: '',
       ready,
-      restartCount: Math.max(0, own.starts - 1),
-      ...(own.starts === 0 ? {} : { containerID: `containerd://${pod.metadata.uid}-${own.starts}` }),
+      restartCount: Math.max(0, record.starts - 1),
+      ...(record.starts === 0 ? {} : { containerID: `containerd://${pod.metadata.uid}-${record.starts}` }),
       state: running
-        ? { running: { startedAt: own.startedAt } }
+        ? { running: { startedAt: record.startedAt } }
         : {
             waiting:
-              own.starts === 0
-                ? (own.failure?.waiting ?? { reason: 'ContainerCreating' })
+              record.starts === 0
+                ? (record.failure?.waiting ?? { reason: 'ContainerCreating' })
                 : {
                     reason: 'CrashLoopBackOff',
-                    message: `back-off ${backOffMs(own) / 1_000}s restarting failed container=${CONTAINER} pod=${own.name}_${own.namespace}(${pod.metadata.uid})`,
+                    message: `back-off ${backOffMs(record) / 1_000}s restarting failed container=${CONTAINER} pod=${record.name}_${record.namespace}(${pod.metadata.uid})`,
                   },
           },
       ...last,
@@ -344,11 +344,11 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   /**
    * The snapshot that a seed Pod has to fetch. The fake etcd stores each snapshot as a disk named after its location.
    */
-  const orderOf = ({ spec }: Stored<Pod>): StoreOrder | undefined => {
+  const restoreRequest = ({ spec }: Stored<Pod>): RestoreRequest | undefined => {
     const order = spec?.initContainers
       ?.flatMap(({ env = [] }) => env)
-      .find(({ name }) => name === RESTORE_ORDER)?.value;
-    return order === undefined ? undefined : (JSON.parse(order) as StoreOrder);
+      .find(({ name }) => name === RESTORE_REQUEST_ENV)?.value;
+    return order === undefined ? undefined : (JSON.parse(order) as RestoreRequest);
   };
 
   const certificatesOf = (pod: Stored<Pod>): ReadonlyMap<string, string | undefined> =>
@@ -366,22 +366,23 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
    * Mounts Secrets like a kubelet: all of them before the first start, and updates within a minute, or immediately when
    * the Pod changes.
    */
-  const mount = (pod: Stored<Pod>, own: PodRecord): boolean => {
-    const lookedFor = pod.metadata.annotations?.[ANNOTATIONS.certificates];
-    if (own.mounted !== undefined && lookedFor === own.lookedFor && clock.elapsed() < own.lookAt) return true;
+  const mount = (pod: Stored<Pod>, record: PodRecord): boolean => {
+    const syncedFor = pod.metadata.annotations?.[ANNOTATIONS.certificates];
+    if (record.mounted !== undefined && syncedFor === record.syncedFor && clock.elapsed() < record.nextSyncAt)
+      return true;
     const found = certificatesOf(pod);
     const all = [...found].flatMap(([volume, pem]) => (pem === undefined ? [] : [[volume, pem] as const]));
-    if (own.mounted === undefined && all.length < found.size) return false;
-    own.mounted = new Map([...(own.mounted ?? []), ...all]);
-    own.lookedFor = lookedFor;
-    own.lookAt = clock.elapsed() + LOOK_MS;
+    if (record.mounted === undefined && all.length < found.size) return false;
+    record.mounted = new Map([...(record.mounted ?? []), ...all]);
+    record.syncedFor = syncedFor;
+    record.nextSyncAt = clock.elapsed() + SECRET_SYNC_MS;
     return true;
   };
 
   /** The disk from which a Pod restores its data. */
-  const originOf = (pod: Stored<Pod>): { readonly disk: string; readonly directory?: string } => {
+  const restoreSource = (pod: Stored<Pod>): { readonly disk: string; readonly directory?: string } => {
     const { namespace } = pod.metadata;
-    const order = orderOf(pod);
+    const order = restoreRequest(pod);
     if (order !== undefined) return { disk: locationName(order.source) };
     const source = pod.spec?.volumes?.find(({ name }) => name === 'source')?.persistentVolumeClaim?.claimName ?? '';
     const survivor = store.get({ resource: resources.persistentvolumeclaims, namespace, name: source });
@@ -390,11 +391,11 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   /** Restores the data as the Pod's init containers would. Returns the revision of the source, if it has data. */
   const restoreInto = (pod: Stored<Pod>, disk: string): bigint | undefined => {
-    const words = pod.spec?.initContainers?.find(({ name }) => name === 'restore')?.command ?? [];
+    const args = pod.spec?.initContainers?.find(({ name }) => name === 'restore')?.command ?? [];
     const flag = (name: string): string =>
-      words.find((word) => word.startsWith(`--${name}=`))?.slice(name.length + 3) ?? '';
+      args.find((word) => word.startsWith(`--${name}=`))?.slice(name.length + 3) ?? '';
     return options.etcdOf(pod).restore({
-      from: originOf(pod),
+      from: restoreSource(pod),
       to: { disk, directory: `${DATA_MOUNT}/${flag('name')}` },
       name: flag('name'),
       peerURL: flag('initial-advertise-peer-urls'),
@@ -404,17 +405,17 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   };
 
   /** Runs all containers of a seed Pod in one step. */
-  const fill = (pod: Stored<Pod>, own: PodRecord): void => {
-    if (own.starts > 0) return;
-    if (heldSeeds?.test(own.name) === true) {
+  const runSeedPod = (pod: Stored<Pod>, record: PodRecord): void => {
+    if (record.starts > 0) return;
+    if (heldSeeds?.test(record.name) === true) {
       setStatus(pod, { phase: 'Running' });
       return;
     }
-    own.starts = 1;
-    own.restartAt = undefined;
-    const order = orderOf(pod);
-    const fault = order === undefined ? undefined : spoiled.get(locationName(order.source));
-    if (fault !== undefined) {
+    record.starts = 1;
+    record.restartAt = undefined;
+    const order = restoreRequest(pod);
+    const fetchError = order === undefined ? undefined : fetchErrors.get(locationName(order.source));
+    if (fetchError !== undefined) {
       setStatus(pod, {
         phase: 'Failed',
         initContainerStatuses: [
@@ -424,20 +425,20 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
             imageID: '',
             ready: false,
             restartCount: 0,
-            state: { terminated: { exitCode: 1, message: fault } },
+            state: { terminated: { exitCode: 1, message: fetchError } },
           },
         ],
       });
       return;
     }
-    const revision = restoreInto(pod, own.disk);
+    const revision = restoreInto(pod, record.disk);
     const done = revision !== undefined;
     const message = done
       ? JSON.stringify({
           revision: String(revision),
           sha256: '0'.repeat(64),
           snapshotBytes,
-          ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(originOf(pod))) } : {}),
+          ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
         })
       : 'no database of etcd';
     setStatus(pod, {
@@ -456,59 +457,59 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   };
 
   /** Syncs one Pod. Returns whether anything changed. */
-  const attend = async (pod: Stored<Pod>): Promise<boolean> => {
+  const syncPod = async (pod: Stored<Pod>): Promise<boolean> => {
     const before = changes;
     const { uid, deletionTimestamp, name, namespace } = pod.metadata;
     if (pod.spec?.nodeName === undefined) {
       if (deletionTimestamp === undefined) schedule(pod);
       return changes !== before;
     }
-    const own = records.get(uid);
-    if (own === undefined || lost.has(own.node)) return false;
+    const record = records.get(uid);
+    if (record === undefined || lost.has(record.node)) return false;
     if (deletionTimestamp !== undefined) {
-      stopProcess(own, 'stop');
+      stopProcess(record, 'stop');
       store.delete({ resource: resources.pods, namespace, name }, { gracePeriodSeconds: 0 });
       return true;
     }
-    if (own.evicted) return false;
+    if (record.evicted) return false;
     if (pod.metadata.labels?.[LABELS.role] === PLACEHOLDER_ROLE) {
-      own.restartAt = undefined;
+      record.restartAt = undefined;
       setStatus(pod, { phase: 'Succeeded' });
       return changes !== before;
     }
     if (pulling?.test(name) === true) {
-      own.restartAt = clock.elapsed() + 500;
+      record.restartAt = clock.elapsed() + 500;
       return false;
     }
     if (pod.metadata.labels?.[LABELS.role] === SEED_ROLE) {
-      fill(pod, own);
+      runSeedPod(pod, record);
       return changes !== before;
     }
-    const mounted = mount(pod, own);
+    const mounted = mount(pod, record);
     const etcd = options.etcdOf(pod);
-    if (own.process !== undefined && !own.process.running && !own.ended) {
-      own.lastExit = own.failure?.exit ?? (await own.process.ended);
-      own.ended = true;
-      own.restartAt = clock.elapsed() + backOffMs(own);
-    } else if (mounted && own.restartAt !== undefined && own.restartAt <= clock.elapsed()) {
-      const isFilled = own.starts > 0 || pod.spec?.initContainers?.some(({ name }) => name === 'restore') !== true;
-      if (isFilled || restoreInto(pod, own.disk) !== undefined) start(pod, own);
-      else own.restartAt = clock.elapsed() + 10_000;
+    if (record.process !== undefined && !record.process.running && !record.ended) {
+      record.lastExit = record.failure?.exit ?? (await record.process.ended);
+      record.ended = true;
+      record.restartAt = clock.elapsed() + backOffMs(record);
+    } else if (mounted && record.restartAt !== undefined && record.restartAt <= clock.elapsed()) {
+      const isFilled = record.starts > 0 || pod.spec?.initContainers?.some(({ name }) => name === 'restore') !== true;
+      if (isFilled || restoreInto(pod, record.disk) !== undefined) start(pod, record);
+      else record.restartAt = clock.elapsed() + 10_000;
     }
     const ready =
-      own.process?.running === true &&
-      (await etcd.probe.readyz(own.process.metricsURL).then(
+      record.process?.running === true &&
+      (await etcd.probe.readyz(record.process.metricsURL).then(
         ({ ok }) => ok,
         () => false,
       ));
     const status: NonNullable<Pod['status']> = {
-      phase: own.starts === 0 ? 'Pending' : 'Running',
-      podIP: own.ip,
+      phase: record.starts === 0 ? 'Pending' : 'Running',
+      podIP: record.ip,
       conditions: conditions(pod, {
         PodScheduled: { status: 'True' },
         Ready: { status: ready ? 'True' : 'False' },
       }),
-      containerStatuses: [containerStatus(pod, own, ready)],
+      containerStatuses: [containerStatus(pod, record, ready)],
     };
     setStatus(pod, status);
     return changes !== before;
@@ -516,40 +517,40 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   /** Kills the processes of force-deleted Pods, as the kubelet's garbage collection does. */
   const reap = (present: ReadonlySet<string>): void => {
-    for (const [uid, own] of records) {
+    for (const [uid, record] of records) {
       if (present.has(uid)) continue;
-      stopProcess(own, 'kill');
+      stopProcess(record, 'kill');
       records.delete(uid);
     }
   };
 
   const byName = (pod: string): { own: PodRecord; object: Stored<Pod> } => {
     const object = pods().find(({ metadata }) => metadata.name === pod);
-    const own = object === undefined ? undefined : records.get(object.metadata.uid);
-    if (object === undefined || own === undefined) throw new TypeError(`Pod ${pod} is not scheduled on any node`);
-    return { own, object };
+    const record = object === undefined ? undefined : records.get(object.metadata.uid);
+    if (object === undefined || record === undefined) throw new TypeError(`Pod ${pod} is not scheduled on any node`);
+    return { own: record, object };
   };
 
   /** Deletes the Pods of lost nodes once their eviction is due, as the control plane does. */
   const evictDue = (): boolean => {
     const before = changes;
-    for (const [away, { at: due, force }] of evictions) {
+    for (const [lostNode, { at: due, force }] of evictions) {
       if (due > clock.elapsed()) continue;
-      evictions.delete(away);
+      evictions.delete(lostNode);
       for (const { spec, metadata } of pods()) {
-        if (spec?.nodeName !== away) continue;
+        if (spec?.nodeName !== lostNode) continue;
         store.delete({ resource: resources.pods, ...pick(metadata) }, force ? { gracePeriodSeconds: 0 } : {});
       }
     }
     return changes !== before;
   };
 
-  const loseKubelet = (away: string): void => {
-    lost.add(away);
-    evictions.set(away, { at: clock.elapsed() + EVICTION_MS, force: false });
-    putNode(away, 'Unknown');
+  const loseKubelet = (lostNode: string): void => {
+    lost.add(lostNode);
+    evictions.set(lostNode, { at: clock.elapsed() + EVICTION_MS, force: false });
+    putNode(lostNode, 'Unknown');
     for (const pod of pods()) {
-      if (pod.spec?.nodeName !== away) continue;
+      if (pod.spec?.nodeName !== lostNode) continue;
       setStatus(pod, {
         conditions: conditions(pod, { PodScheduled: { status: 'True' }, Ready: { status: 'False' } }),
       });
@@ -562,7 +563,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       let any = evictDue();
       const present = pods();
       reap(new Set(present.map(({ metadata }) => metadata.uid)));
-      for (const pod of present) if (await attend(pod)) any = true;
+      for (const pod of present) if (await syncPod(pod)) any = true;
       return any;
     },
     workOn: async (pick) => {
@@ -571,28 +572,28 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       if (present.length === 0) return false;
       const name = pick(present.map(({ metadata }) => metadata.name));
       const pod = present.find(({ metadata }) => metadata.name === name);
-      return pod === undefined ? false : attend(pod);
+      return pod === undefined ? false : syncPod(pod);
     },
     nextIn: () => {
       const due = [...records.values()].flatMap(({ restartAt, node, evicted }) =>
         restartAt === undefined || lost.has(node) || evicted ? [] : [Math.max(0, restartAt - clock.elapsed())],
       );
       for (const pod of pods()) {
-        const own = records.get(pod.metadata.uid);
-        if (own?.mounted === undefined || lost.has(own.node) || own.evicted) continue;
+        const record = records.get(pod.metadata.uid);
+        if (record?.mounted === undefined || lost.has(record.node) || record.evicted) continue;
         const changed = [...certificatesOf(pod)].some(
-          ([volume, pem]) => pem !== undefined && own.mounted?.get(volume) !== pem,
+          ([volume, pem]) => pem !== undefined && record.mounted?.get(volume) !== pem,
         );
-        if (changed) due.push(Math.max(0, own.lookAt - clock.elapsed()));
+        if (changed) due.push(Math.max(0, record.nextSyncAt - clock.elapsed()));
       }
       for (const { at: evictionAt } of evictions.values()) due.push(Math.max(0, evictionAt - clock.elapsed()));
       return due.length === 0 ? undefined : Math.min(...due);
     },
     kill: (pod) => stopProcess(byName(pod).own, 'kill'),
     evict: (pod) => {
-      const { own, object } = byName(pod);
-      stopProcess(own, 'stop');
-      own.evicted = true;
+      const { own: record, object } = byName(pod);
+      stopProcess(record, 'stop');
+      record.evicted = true;
       setStatus(object, {
         phase: 'Failed',
         reason: 'Evicted',
@@ -601,50 +602,50 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     },
     cordon: (name, back) => putNode(name, 'True', back === undefined ? { unschedulable: true } : {}),
     loseKubelet,
-    loseNode: (away) => {
-      for (const own of records.values()) if (own.node === away) stopProcess(own, 'kill');
-      loseKubelet(away);
+    loseNode: (lostNode) => {
+      for (const record of records.values()) if (record.node === lostNode) stopProcess(record, 'kill');
+      loseKubelet(lostNode);
     },
     restoreNode: (back) => {
       lost.delete(back);
       evictions.delete(back);
       putNode(back, 'True');
     },
-    dropNode: (away) => {
-      evictions.set(away, { at: clock.elapsed() + ORPHAN_MS, force: true });
-      store.vanish({ resource: resources.nodes, name: away });
+    deleteNode: (lostNode) => {
+      evictions.set(lostNode, { at: clock.elapsed() + ORPHAN_MS, force: true });
+      store.forceRemove({ resource: resources.nodes, name: lostNode });
     },
-    declareOff: (away) => {
-      evictions.set(away, { at: clock.elapsed(), force: true });
-      putNode(away, 'Unknown', { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] });
+    markOutOfService: (lostNode) => {
+      evictions.set(lostNode, { at: clock.elapsed(), force: true });
+      putNode(lostNode, 'Unknown', { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] });
     },
-    refuse: (pattern) => {
-      refused = pattern;
+    makeUnschedulable: (pattern) => {
+      unschedulable = pattern;
     },
     pullSlowly: (pattern) => {
       pulling = pattern;
     },
-    starve: (pattern) => {
-      starved = pattern;
+    leaveUnbound: (pattern) => {
+      unbound = pattern;
     },
     failStarts: (pattern, failure) => void failures.push([pattern, failure]),
-    hold: (pattern) => {
+    holdSeedPods: (pattern) => {
       heldSeeds = pattern;
     },
     reportSnapshotBytes: (bytes) => {
       snapshotBytes = bytes;
     },
-    spoil: (uri, words) => {
-      spoiled.set(uri, words);
+    failFetch: (uri, args) => {
+      fetchErrors.set(uri, args);
     },
     nodeOf: (pod) => byName(pod).own.node,
     clientURL: (pod) => {
-      const { own } = byName(pod);
-      return own.process?.clientURL ?? `http://${own.ip}:${PORTS.client}`;
+      const { own: record } = byName(pod);
+      return record.process?.clientURL ?? `http://${record.ip}:${PORTS.client}`;
     },
-    shown: (ip, port) => {
-      const own = [...records.values()].find((one) => one.ip === ip && one.process?.running === true);
-      const pem = own?.mounted?.get(port === PORTS.client ? CLIENT_TLS_VOLUME : PEER_TLS_VOLUME);
+    presentedCertificate: (ip, port) => {
+      const record = [...records.values()].find((one) => one.ip === ip && one.process?.running === true);
+      const pem = record?.mounted?.get(port === PORTS.client ? CLIENT_TLS_VOLUME : PEER_TLS_VOLUME);
       if (pem === undefined) throw new TypeError(`nothing is listening at ${ip}:${port}`);
       return pem;
     },

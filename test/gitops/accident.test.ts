@@ -10,60 +10,60 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { countKeys, fill, writer } from '../e2e/client.ts';
 import { etcdCluster, podsOf, ready, uidsOf, volumesOf } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
-import { oneCluster, reachable } from '../e2e/identity.ts';
-import { allKinds, connected, explained, namespaceGone, placeIn } from '../e2e/place.ts';
+import { assertSingleCluster, reachable } from '../e2e/identity.ts';
+import { allKinds, connected, useNamespace, waitForNamespaceDeletion, withDiagnostics } from '../e2e/namespace.ts';
 import { openRepository } from './repository.ts';
 
 const NAMESPACE = 'try-accident';
 const KEYS = 100_000;
 /** How long it takes the user to notice the mistake. */
-const NOTICED_MS = 60_000;
+const REACTION_TIME_MS = 60_000;
 
 test('a cluster whose manifest was removed from Git is recovered with every key when the commit is reverted', async (t) => {
-  const place = placeIn(await connected(), NAMESPACE);
+  const ns = useNamespace(await connected(), NAMESPACE);
   const clear = async (): Promise<void> => {
-    await place.kube.delete({ resource: resources.namespaces, name: NAMESPACE });
-    await namespaceGone(place, 120_000);
+    await ns.kube.delete({ resource: resources.namespaces, name: NAMESPACE });
+    await waitForNamespaceDeletion(ns, 120_000);
   };
   await clear();
-  await place.kube.create(resources.namespaces, { metadata: { name: NAMESPACE } });
-  const repository = await openRepository(place, 'accident');
+  await ns.kube.create(resources.namespaces, { metadata: { name: NAMESPACE } });
+  const repository = await openRepository(ns, 'accident');
   const since = (started: number): string => `${((performance.now() - started) / 1_000).toFixed(1)} s`;
   const accident = async (): Promise<void> => {
     const other = stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other' } });
     const files = { 'demo.yaml': stringify(etcdCluster('demo', { replicas: 5 })), 'other.yaml': other };
     await repository.synced(await repository.commit(files, 'Add a cluster of five members'));
-    await ready(place, 'demo');
-    const before = await oneCluster(place, 'demo', 5);
-    const volumes = uidsOf(await volumesOf(place, 'demo'));
-    const [member] = reachable(await podsOf(place, 'demo'));
+    await ready(ns, 'demo');
+    const before = await assertSingleCluster(ns, 'demo', 5);
+    const volumes = uidsOf(await volumesOf(ns, 'demo'));
+    const [member] = reachable(await podsOf(ns, 'demo'));
     assert.ok(member !== undefined);
-    await fill(place, member, KEYS);
-    await using writes = await writer(place, 'demo');
+    await fill(ns, member, KEYS);
+    await using writes = await writer(ns, 'demo');
 
     let started = performance.now();
     await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Clean up'));
     await eventually('the EtcdCluster is deleted', async () => {
-      if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it still exists');
+      if ((await ns.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it still exists');
     });
     t.diagnostic(`removing the manifest deleted the cluster after ${since(started)}`);
-    await pause(NOTICED_MS);
+    await pause(REACTION_TIME_MS);
 
     started = performance.now();
     await repository.synced(await repository.revert());
-    await ready(place, 'demo', { deadlineMs: 180_000 });
+    await ready(ns, 'demo', { deadlineMs: 180_000 });
     t.diagnostic(`the revert recovered the cluster after ${since(started)}`);
-    assert.deepEqual(await oneCluster(place, 'demo', 5), before);
-    assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
-    const [again] = reachable(await podsOf(place, 'demo'));
+    assert.deepEqual(await assertSingleCluster(ns, 'demo', 5), before);
+    assert.deepEqual(uidsOf(await volumesOf(ns, 'demo')), volumes);
+    const [again] = reachable(await podsOf(ns, 'demo'));
     assert.ok(again !== undefined);
-    assert.equal(await countKeys(place, again, 'fill/'), KEYS);
+    assert.equal(await countKeys(ns, again, 'fill/'), KEYS);
     const written = await writes.stop();
     t.diagnostic(`writes: ${JSON.stringify(written)}`);
     assert.deepEqual(written.lost, []);
   };
   try {
-    await explained(place, accident());
+    await withDiagnostics(ns, accident());
   } finally {
     await repository.remove();
     await clear();

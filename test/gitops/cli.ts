@@ -35,7 +35,7 @@ async function hasOperator({ kubectl }: Cluster): Promise<boolean> {
   return (await kubectl([...deployment, '--ignore-not-found', '--output=name'])) !== '';
 }
 
-async function play(): Promise<number> {
+async function runTests(): Promise<number> {
   const files = join(import.meta.dirname, '*.test.ts');
   const child = spawn(process.execPath, ['--test', files], { stdio: 'inherit' });
   const [code] = (await once(child, 'close')) as [number | null];
@@ -50,7 +50,7 @@ if (named !== undefined) {
 try {
   await timed('Argo CD build', () => ensureBuilds([builds.argocd]));
   await timed('start', start);
-  process.exitCode = await timed('test', play);
+  process.exitCode = await timed('test', runTests);
 } catch (error) {
   console.error(error instanceof Error ? error.message : String(error));
   process.exitCode = 1;

@@ -8,8 +8,8 @@ import { dirname, join } from 'node:path';
 import type { KubeObject, Resource } from '../../runtime/ports/kube.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { argocdNamespace } from '../cluster/argocd.ts';
-import { eventually, notYet, type Patience } from '../e2e/eventually.ts';
-import type { Place } from '../e2e/place.ts';
+import { eventually, notYet, type WaitOptions } from '../e2e/eventually.ts';
+import type { TestNamespace } from '../e2e/namespace.ts';
 
 type Health = { readonly status?: string; readonly message?: string };
 
@@ -40,7 +40,7 @@ const applications: Resource<Application> = {
 };
 
 /** The state of the Application as reported by Argo CD. */
-export type Seen = {
+export type ApplicationState = {
   /** The commit with which Argo CD last compared the cluster. */
   readonly commit: string | undefined;
   readonly sync: string | undefined;
@@ -56,56 +56,60 @@ export type Repository = {
   commit(files: Readonly<Record<string, string | undefined>>, message: string): Promise<string>;
   /** Reverts the last commit and returns the ID of the revert commit. */
   revert(): Promise<string>;
-  observed(): Promise<Seen>;
+  observed(): Promise<ApplicationState>;
   /** Waits until Argo CD reports that it has synced this commit. */
-  synced(commit: string, patience?: Patience): Promise<Seen>;
+  synced(commit: string, waitOptions?: WaitOptions): Promise<ApplicationState>;
   /** Waits until Argo CD reports that it failed to sync this commit, and returns its messages. */
-  refused(commit: string, patience?: Patience): Promise<string>;
+  syncFailed(commit: string, waitOptions?: WaitOptions): Promise<string>;
   /** Deletes the repository and the Application, but not the objects in the cluster. */
   remove(): Promise<void>;
 };
 
 /** Creates an empty repository and an Application with this name that syncs it to the test namespace. */
-export const openRepository = async (place: Place, name: string): Promise<Repository> => {
-  const files = await gitFolder(name);
+export const openRepository = async (ns: TestNamespace, name: string): Promise<Repository> => {
+  const files = await createGitRepository(name);
   // An Application with this name may be left over from an interrupted run.
   const options = { fieldManager: 'test', force: true };
-  await place.kube.apply(applications, applicationOf(name, files.url, place.namespace), options);
+  await ns.kube.apply(applications, buildApplication(name, files.url, ns.namespace), options);
 
   const ref = { resource: applications, namespace: argocdNamespace, name };
-  const read = async (): Promise<Status> => (await place.kube.get(ref))?.status ?? {};
+  const read = async (): Promise<Status> => (await ns.kube.get(ref))?.status ?? {};
   /** Without a refresh, Argo CD would notice the commit only at its next poll. */
   const refresh = async (commit: string): Promise<string> => {
-    await place.kube.mergePatch(ref, { metadata: { annotations: { 'argocd.argoproj.io/refresh': 'normal' } } });
+    await ns.kube.mergePatch(ref, { metadata: { annotations: { 'argocd.argoproj.io/refresh': 'normal' } } });
     return commit;
   };
   return {
     commit: async (changed, message) => refresh(await files.commit(changed, message)),
     revert: async () => refresh(await files.revert()),
-    observed: async () => seenIn(await read()),
-    synced: (commit, patience) =>
-      eventually(`Argo CD has applied commit ${commit}`, async () => syncedTo(commit, await read()), patience),
-    refused: (commit, patience) =>
-      eventually(`Argo CD could not apply commit ${commit}`, async () => refusedAt(commit, await read()), patience),
+    observed: async () => toApplicationState(await read()),
+    synced: (commit, waitOptions) =>
+      eventually(`Argo CD has applied commit ${commit}`, async () => requireSynced(commit, await read()), waitOptions),
+    syncFailed: (commit, waitOptions) =>
+      eventually(
+        `Argo CD could not apply commit ${commit}`,
+        async () => requireSyncFailure(commit, await read()),
+        waitOptions,
+      ),
     remove: async () => {
-      await place.kube.delete(ref);
+      await ns.kube.delete(ref);
       await files.remove();
     },
   };
 };
 
-type GitFolder = Pick<Repository, 'commit' | 'revert' | 'remove'> & { readonly url: string };
+type GitRepository = Pick<Repository, 'commit' | 'revert' | 'remove'> & { readonly url: string };
 
 /** Creates a bare repository and a working copy of its `main` branch. */
-const gitFolder = async (name: string): Promise<GitFolder> => {
-  const folder = await mkdtemp(join(tmpdir(), `${name}-`));
-  const [bare, work] = [join(folder, 'repository.git'), join(folder, 'work')];
+const createGitRepository = async (name: string): Promise<GitRepository> => {
+  const directory = await mkdtemp(join(tmpdir(), `${name}-`));
+  const [bare, work] = [join(directory, 'repository.git'), join(directory, 'work')];
   const push = async (): Promise<string> => {
     await git(work, 'push', '--quiet', 'origin', 'main');
     return (await git(work, 'rev-parse', 'HEAD')).trim();
   };
-  await git(folder, 'init', '--quiet', '--bare', '--initial-branch=main', bare);
-  await git(folder, 'clone', '--quiet', bare, work);
+  await git(directory, 'init', '--quiet', '--bare', '--initial-branch=main', bare);
+  await git(directory, 'clone', '--quiet', bare, work);
   // Argo CD finds no branch in an empty repository.
   await git(work, 'commit', '--quiet', '--allow-empty', '--message=Initial commit');
   await push();
@@ -121,14 +125,14 @@ const gitFolder = async (name: string): Promise<GitFolder> => {
       await git(work, 'revert', '--no-edit', 'HEAD');
       return push();
     },
-    remove: () => rm(folder, { recursive: true, force: true }),
+    remove: () => rm(directory, { recursive: true, force: true }),
   };
 };
 
 // Ignore the user's Git configuration, which may require signed commits.
-const git = (folder: string, ...args: readonly string[]): Promise<string> =>
+const git = (directory: string, ...args: readonly string[]): Promise<string> =>
   run(['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], {
-    cwd: folder,
+    cwd: directory,
     env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' },
   });
 
@@ -138,7 +142,7 @@ const write = async (path: string, text: string | undefined): Promise<void> => {
   await writeFile(path, text);
 };
 
-const applicationOf = (name: string, repoURL: string, namespace: string): Application => ({
+const buildApplication = (name: string, repoURL: string, namespace: string): Application => ({
   apiVersion: 'argoproj.io/v1alpha1',
   kind: 'Application',
   metadata: { name, namespace: argocdNamespace },
@@ -155,7 +159,7 @@ const applicationOf = (name: string, repoURL: string, namespace: string): Applic
   },
 });
 
-const seenIn = ({ sync, health, resources = [] }: Status): Seen => ({
+const toApplicationState = ({ sync, health, resources = [] }: Status): ApplicationState => ({
   commit: sync?.revision,
   sync: sync?.status,
   health: health?.status,
@@ -164,20 +168,20 @@ const seenIn = ({ sync, health, resources = [] }: Status): Seen => ({
     .join('; '),
 });
 
-const syncedTo = (commit: string, status: Status): Seen => {
-  const observed = seenIn(status);
-  return observed.commit === commit && observed.sync === 'Synced' ? observed : notYet(told(status));
+const requireSynced = (commit: string, status: Status): ApplicationState => {
+  const observed = toApplicationState(status);
+  return observed.commit === commit && observed.sync === 'Synced' ? observed : notYet(describeSync(status));
 };
 
-const refusedAt = (commit: string, status: Status): string => {
+const requireSyncFailure = (commit: string, status: Status): string => {
   const { phase, finishedAt, syncResult } = status.operationState ?? {};
   // The phase stays Running after a failed attempt, until the last retry has failed.
   const failed = finishedAt !== undefined && phase !== 'Succeeded' && syncResult?.revision === commit;
-  return failed ? told(status) : notYet(told(status));
+  return failed ? describeSync(status) : notYet(describeSync(status));
 };
 
 /** Formats everything that Argo CD reports about a sync. */
-const told = ({ sync, health, conditions = [], operationState }: Status): string =>
+const describeSync = ({ sync, health, conditions = [], operationState }: Status): string =>
   [
     `${sync?.status} at ${sync?.revision}, ${health?.status}`,
     ...conditions.map(({ type, message }) => `${type}: ${message}`),

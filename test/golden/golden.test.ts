@@ -27,11 +27,11 @@ type Document = {
  * Shortens the result to keep diffs readable. Members differ only in name, so only the first is written in full. With
  * `keysOnly`, most objects are reduced to their key and name, because other cases cover the rest.
  */
-const abbreviated = (documents: readonly Document[], keysOnly: boolean): object[] => {
+const abbreviate = (documents: readonly Document[], keysOnly: boolean): object[] => {
   const specs = new Map<string, string>();
   return documents.map((document) => {
     const { kind, metadata, spec } = document;
-    if (kind === 'EtcdCluster') return { kind, status: timeless(document.status) };
+    if (kind === 'EtcdCluster') return { kind, status: withoutTimestamps(document.status) };
     const name = metadata?.name ?? '';
     if (keysOnly) {
       const key = metadata?.annotations?.['crossplane.io/composition-resource-name'];
@@ -51,25 +51,25 @@ const abbreviated = (documents: readonly Document[], keysOnly: boolean): object[
   });
 };
 
-const timeless = (status: Document['status']): object => ({
+const withoutTimestamps = (status: Document['status']): object => ({
   ...status,
   conditions: status?.conditions?.map(({ lastTransitionTime: _, ...condition }) => condition),
 });
 
 /** Crossplane reports each unready resource in a separate result. This merges them into one list. */
-const summary = (printed: string, keysOnly: boolean): string => {
+const summarize = (printed: string, keysOnly: boolean): string => {
   const documents = parseAllDocuments(printed).map((document) => document.toJS() as Document);
-  const [asked = {}, ...rest] = documents;
+  const [header = {}, ...rest] = documents;
   const unready = /^Composed resource "(.*)" is not yet ready$/;
   const messages = rest.filter(({ kind }) => kind === 'Result').map((result) => String(result.message));
   const head = {
-    ...asked,
+    ...header,
     notReady: messages.flatMap((message) => unready.exec(message)?.[1] ?? []).sort(),
     results: messages.filter((message) => !unready.test(message)),
   };
   return [
     head,
-    ...abbreviated(
+    ...abbreviate(
       rest.filter(({ kind }) => kind !== 'Result'),
       keysOnly,
     ),
@@ -78,7 +78,7 @@ const summary = (printed: string, keysOnly: boolean): string => {
     .join('---\n');
 };
 
-const requiredBy = (folder: string): Promise<string> => readText(join(folder, 'required.yaml')).catch(() => '');
+const requiredBy = (directory: string): Promise<string> => readText(join(directory, 'required.yaml')).catch(() => '');
 
 describe('compositions as Crossplane renders them', () => {
   let renderer: Renderer;
@@ -88,21 +88,21 @@ describe('compositions as Crossplane renders them', () => {
   after(() => renderer.stop());
 
   for (const name of cases) {
-    const folder = join(here, name);
+    const directory = join(here, name);
     test(name, async () => {
-      const files = await readdir(folder);
-      const etcdCluster = join(folder, 'claim.yaml');
+      const files = await readdir(directory);
+      const etcdCluster = join(directory, 'claim.yaml');
       const kind = parse(await readText(etcdCluster)).kind.toLowerCase();
       const printed = await renderer.render({
         etcdCluster,
         xrd: join(here, `../../xrds/${kind}.yaml`),
         composition: join(here, `../../compositions/${kind}.yaml`),
-        ...(files.includes('observed.yaml') ? { observed: join(folder, 'observed.yaml') } : {}),
-        ...(files.includes('required.yaml') ? { required: join(folder, 'required.yaml') } : {}),
+        ...(files.includes('observed.yaml') ? { observed: join(directory, 'observed.yaml') } : {}),
+        ...(files.includes('required.yaml') ? { required: join(directory, 'required.yaml') } : {}),
       });
-      const exists = files.includes('observed.yaml') || /^kind: EtcdMember$/m.test(await requiredBy(folder));
-      const rendered = summary(printed, exists);
-      const expected = join(folder, 'expected.yaml');
+      const exists = files.includes('observed.yaml') || /^kind: EtcdMember$/m.test(await requiredBy(directory));
+      const rendered = summarize(printed, exists);
+      const expected = join(directory, 'expected.yaml');
       if (process.env.UPDATE_GOLDEN === '1') await writeFile(expected, rendered);
       assert.equal(rendered, await readText(expected));
     });

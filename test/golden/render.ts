@@ -11,7 +11,7 @@ import { listenInsecurely } from '../../functions/server/listener.ts';
 import { createMetrics } from '../../functions/server/metrics.ts';
 import { createRunner } from '../../functions/server/runner.ts';
 import { compose } from '../../functions/steps.ts';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -74,7 +74,7 @@ spec:
       requirements = {};
       const printed = await run(
         [
-          programPath(builds.crossplaneCli, 'crossplane'),
+          binaryPath(builds.crossplaneCli, 'crossplane'),
           ...[
             'composition',
             'render',
@@ -82,7 +82,7 @@ spec:
             composition ?? join(root, 'compositions/etcdcluster.yaml'),
             functions,
           ],
-          ...['--crossplane-binary', programPath(builds.crossplane, 'crossplane-core')],
+          ...['--crossplane-binary', binaryPath(builds.crossplane, 'crossplane-core')],
           ...['--xrd', xrd ?? join(root, 'xrds/etcdcluster.yaml'), '--include-function-results', '--timeout', '60s'],
           ...(observed === undefined ? [] : ['--observed-resources', observed]),
           ...(required === undefined ? [] : ['--required-resources', required]),

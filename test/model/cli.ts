@@ -4,11 +4,11 @@ import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
 import { present } from '../../api/present.ts';
 import { REAL_PLANNER } from '../scenarios/simulate.ts';
-import { breaks, brokenPlanner } from './breaks.ts';
-import { type Explored, explore, type Sweep } from './explorer.ts';
-import { sweepOf, sweeps } from './sweeps.ts';
+import { type ExplorationResult, explore, type Sweep } from './explorer.ts';
+import { brokenPlanner, injectedBugs } from './injected-bugs.ts';
+import { buildCustomSweep, sweeps } from './sweeps.ts';
 
-const whole = (text: string): number => {
+const parseNonNegativeInt = (text: string): number => {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer');
   return value;
@@ -19,17 +19,17 @@ const options = new Command('model')
   .option(
     '--size <members>',
     'run one sweep on a cluster with this many members, limited by the next four options',
-    whole,
+    parseNonNegativeInt,
   )
-  .option('--faults <n>', 'with --size: maximum number of faults per path', whole, 1)
-  .option('--deaths <n>', 'with --size: maximum number of controller crashes per path', whole, 1)
-  .option('--edits <n>', 'with --size: maximum number of spec edits per path', whole, 1)
-  .option('--late <n>', 'with --size: maximum number of reconciles on stale state per path', whole, 0)
+  .option('--faults <n>', 'with --size: maximum number of faults per path', parseNonNegativeInt, 1)
+  .option('--deaths <n>', 'with --size: maximum number of controller crashes per path', parseNonNegativeInt, 1)
+  .option('--edits <n>', 'with --size: maximum number of spec edits per path', parseNonNegativeInt, 1)
+  .option('--late <n>', 'with --size: maximum number of reconciles on stale state per path', parseNonNegativeInt, 0)
   .option('--only <text>', 'run only the sweeps whose name contains this text')
-  .option('--depth <moves>', 'maximum number of moves per path', whole)
-  .option('--seconds <s>', 'time limit for all sweeps combined', whole, 600)
-  .option('--states <n>', 'maximum number of states per sweep', whole, 400_000)
-  .option('--break <name>', `deliberately break a rule: ${Object.keys(breaks).join(', ')}`)
+  .option('--depth <moves>', 'maximum number of moves per path', parseNonNegativeInt)
+  .option('--seconds <s>', 'time limit for all sweeps combined', parseNonNegativeInt, 600)
+  .option('--states <n>', 'maximum number of states per sweep', parseNonNegativeInt, 400_000)
+  .option('--break <name>', `deliberately break a rule: ${Object.keys(injectedBugs).join(', ')}`)
   .option('--story <file>', 'write the counterexample to this file as a scenario')
   .parse()
   .opts<{
@@ -46,33 +46,33 @@ const options = new Command('model')
     story?: string;
   }>();
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const printLine = (text: string): void => void process.stdout.write(`${text}\n`);
 
-const broken = options.break === undefined ? undefined : breaks[options.break];
+const broken = options.break === undefined ? undefined : injectedBugs[options.break];
 if (options.break !== undefined && broken === undefined) {
-  process.stderr.write(`unknown --break "${options.break}": must be one of ${Object.keys(breaks).join(', ')}\n`);
+  process.stderr.write(`unknown --break "${options.break}": must be one of ${Object.keys(injectedBugs).join(', ')}\n`);
   process.exit(2);
 }
 const { faults, deaths, edits, late } = options;
 const all: readonly Sweep[] =
   broken !== undefined
-    ? [{ name: `broken: ${broken.what}`, ...broken.sweep }]
+    ? [{ name: `broken: ${broken.description}`, ...broken.sweep }]
     : options.size !== undefined
-      ? [sweepOf(options.size, { faults, deaths, edits, late })]
+      ? [buildCustomSweep(options.size, { faults, deaths, edits, late })]
       : sweeps.filter(({ name }) => name.includes(options.only ?? ''));
 const planner = broken === undefined ? REAL_PLANNER : brokenPlanner(broken);
 
 const started = performance.now();
-const left = (): number => options.seconds - (performance.now() - started) / 1_000;
+const secondsLeft = (): number => options.seconds - (performance.now() - started) / 1_000;
 const total = { states: 0, edges: 0, violations: 0, complete: 0 };
 for (const [i, sweep] of all.entries()) {
   const from = performance.now();
-  const explored: Explored = explore(
+  const explored: ExplorationResult = explore(
     sweep,
     planner,
     {
       // Time left over from earlier sweeps is shared among the remaining ones.
-      seconds: left() / (all.length - i),
+      seconds: secondsLeft() / (all.length - i),
       states: options.states,
       ...present({ depth: options.depth }),
     },
@@ -84,17 +84,17 @@ for (const [i, sweep] of all.entries()) {
   total.states += states;
   total.edges += edges;
   total.complete += complete ? 1 : 0;
-  const came = [...ends].toSorted(([, a], [, b]) => b - a).map(([end, n]) => `${end} ${n}`);
-  say(
-    `${sweep.name}: ${states} states, ${edges} edges, ${depth} moves deep${complete ? ', complete' : ''}, ${seconds.toFixed(1)} s; runs without new faults end in: ${came.join(', ') || 'nothing'}`,
+  const outcomes = [...ends].toSorted(([, a], [, b]) => b - a).map(([end, n]) => `${end} ${n}`);
+  printLine(
+    `${sweep.name}: ${states} states, ${edges} edges, ${depth} moves deep${complete ? ', complete' : ''}, ${seconds.toFixed(1)} s; runs without new faults end in: ${outcomes.join(', ') || 'nothing'}`,
   );
   if (violation === undefined) continue;
   total.violations += 1;
-  say(`\nVIOLATION after ${violation.moves} moves: ${violation.why}\n\n${violation.story}`);
-  if (options.story !== undefined) await writeFile(options.story, violation.story);
+  printLine(`\nVIOLATION after ${violation.moves} moves: ${violation.why}\n\n${violation.scenario}`);
+  if (options.story !== undefined) await writeFile(options.story, violation.scenario);
 }
 const seconds = (performance.now() - started) / 1_000;
-say(
+printLine(
   `model: ${total.states} states, ${total.edges} edges, ${Math.round(total.states / seconds)} states per second, ${total.complete} of ${all.length} sweeps complete, ${total.violations === 0 ? 'no violations' : `${total.violations} violations`}`,
 );
 process.exit(total.violations === 0 ? 0 : 1);

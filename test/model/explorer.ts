@@ -6,12 +6,12 @@
 
 import { majority } from '../../runtime/core/cluster/state.ts';
 import type { Decision } from '../../runtime/core/plan.ts';
-import { line, play } from '../scenarios/runner.ts';
+import { line, runCommand } from '../scenarios/runner.ts';
 import {
   emptySimulation,
   observe,
   type Planner,
-  pass,
+  reconcile,
   runningMembers,
   type Simulation,
   turn,
@@ -44,11 +44,11 @@ export type Sweep = {
 export type Counterexample = {
   readonly sweep: string;
   readonly why: string;
-  readonly story: string;
+  readonly scenario: string;
   readonly moves: number;
 };
 
-export type Explored = {
+export type ExplorationResult = {
   readonly states: number;
   readonly edges: number;
   readonly depth: number;
@@ -67,35 +67,47 @@ export type Limits = {
 
 const KINDS = ['faults', 'deaths', 'edits', 'late', 'jumps'] as const;
 type Spent = Readonly<Record<(typeof KINDS)[number], number>>;
-const NOTHING: Spent = { faults: 0, deaths: 0, edits: 0, late: 0, jumps: 0 };
+const NOTHING_SPENT: Spent = { faults: 0, deaths: 0, edits: 0, late: 0, jumps: 0 };
 
 /** The placeholder for a member name in a sweep's faults. */
 const ANY = '%';
 const LONG_MS = 130_000;
-const DEATHS_TRIED = 16;
-const FAIR_MOVES = 600;
+const MAX_CRASH_POINTS = 16;
+const MAX_FAIR_MOVES = 600;
 
 export type Move = { readonly line: string; readonly costs?: (typeof KINDS)[number] };
 
 /** Counts the running voters of the serving cluster. */
-const strength = (
-  w: Simulation,
+const countVoters = (
+  sim: Simulation,
 ): { readonly alive: number; readonly voters: number; readonly enough: boolean } | undefined => {
-  const etcd = w.etcd.find(({ served, foreign, id }) => served && !foreign && w.served.includes(id));
+  const etcd = sim.etcd.find(({ served, foreign, id }) => served && !foreign && sim.served.includes(id));
   if (etcd === undefined) return undefined;
   const voters = votersOf(etcd);
-  const alive = runningMembers(w, etcd).filter(
+  const alive = runningMembers(sim, etcd).filter(
     ({ pod, disk }) => !pod.deleting && voters.some(({ id }) => id === disk.memberID),
   ).length;
   return { alive, voters: voters.length, enough: alive >= majority(voters.length) };
 };
 
 /** Throws if the controller's own step caused quorum loss. */
-const checkOwnStep = (before: ReturnType<typeof strength>, w: Simulation, decision: Decision, late: boolean): void => {
-  const after = strength(w);
-  const asked = w.etcdCluster?.replicas ?? 0;
+const assertQuorumKept = (
+  before: ReturnType<typeof countVoters>,
+  sim: Simulation,
+  decision: Decision,
+  late: boolean,
+): void => {
+  const after = countVoters(sim);
+  const desiredReplicas = sim.etcdCluster?.replicas ?? 0;
   // Pausing stops all members, and restarting one of two voters always loses quorum.
-  if (w.etcdCluster === undefined || w.etcdCluster.deleting || w.namespaceTerminating || asked === 0 || late) return;
+  if (
+    sim.etcdCluster === undefined ||
+    sim.etcdCluster.deleting ||
+    sim.namespaceTerminating ||
+    desiredReplicas === 0 ||
+    late
+  )
+    return;
   if (before?.enough === true && after?.enough === false && before.voters > 2) {
     throw new Violation(
       `${decision.step.do} loses quorum: ${after.alive} of ${after.voters} voters remain, down from ${before.alive} of ${before.voters}`,
@@ -104,22 +116,22 @@ const checkOwnStep = (before: ReturnType<typeof strength>, w: Simulation, decisi
 };
 
 /** The revision of each serving cluster. etcd has acknowledged all writes up to it, so it must never decrease. */
-const promises = (w: Simulation): Map<string, bigint> =>
-  new Map(w.etcd.filter(({ served, foreign }) => served && !foreign).map(({ id, revision }) => [id, revision]));
+const acknowledgedRevisions = (sim: Simulation): Map<string, bigint> =>
+  new Map(sim.etcd.filter(({ served, foreign }) => served && !foreign).map(({ id, revision }) => [id, revision]));
 
-const checkPromises = (before: ReadonlyMap<string, bigint>, w: Simulation): void => {
-  for (const etcd of w.etcd) {
+const assertNoLostWrites = (before: ReadonlyMap<string, bigint>, sim: Simulation): void => {
+  for (const etcd of sim.etcd) {
     const promised = before.get(etcd.id);
-    if (promised !== undefined && etcd.revision < promised && !w.givenUp.includes(etcd.id)) {
+    if (promised !== undefined && etcd.revision < promised && !sim.abandoned.includes(etcd.id)) {
       throw new Violation(`acknowledged writes are lost: etcd is at revision ${etcd.revision}, down from ${promised}`);
     }
   }
 };
 
-const checked = <T>(w: Simulation, action: () => T): T => {
-  const before = promises(w);
+const checked = <T>(sim: Simulation, action: () => T): T => {
+  const before = acknowledgedRevisions(sim);
   const result = action();
-  checkPromises(before, w);
+  assertNoLostWrites(before, sim);
   return result;
 };
 
@@ -127,50 +139,54 @@ const checked = <T>(w: Simulation, action: () => T): T => {
 const IDLE_STEPS = new Set<string>(['Wait', 'AskHuman', 'Settled']);
 
 /** Applies one move and returns, among other things, its result in scenario format. */
-const make = (
-  w: Simulation,
+const applyMove = (
+  sim: Simulation,
   { line: directive }: Move,
   planner: Planner,
-): { readonly told: () => string; readonly over: boolean; readonly rests: boolean } =>
-  checked(w, () => {
+): { readonly format: () => string; readonly survived: boolean; readonly idle: boolean } =>
+  checked(sim, () => {
     const [verb = '', how = ''] = directive.split(' ');
     if (verb !== 'pass' && verb !== 'die') {
-      const told = play(w, directive);
-      return { told: () => told, over: false, rests: true };
+      const output = runCommand(sim, directive);
+      return { format: () => output, survived: false, idle: true };
     }
     const late = how === 'late';
-    const before = strength(w);
-    const life = verb === 'die' ? Number(how.split('=')[1]) : undefined;
-    const { decision, fault, died } = pass(w, life, late ? w.view : undefined, planner);
-    checkOwnStep(before, w, decision, late);
+    const before = countVoters(sim);
+    const crashAfter = verb === 'die' ? Number(how.split('=')[1]) : undefined;
+    const {
+      decision,
+      stepError: fault,
+      crashed: died,
+    } = reconcile(sim, crashAfter, late ? sim.view : undefined, planner);
+    assertQuorumKept(before, sim, decision, late);
     if (!late && fault?.message.includes('too many learner') === true) {
       throw new Violation('the controller tried to add a second learner');
     }
     return {
-      told: () => `${line(decision, fault)}${died ? ' (the controller crashes)' : ''}`,
-      over: verb === 'die' && !died,
-      rests: fault !== undefined || IDLE_STEPS.has(decision.step.do),
+      format: () => `${line(decision, fault)}${died ? ' (the controller crashes)' : ''}`,
+      survived: verb === 'die' && !died,
+      idle: fault !== undefined || IDLE_STEPS.has(decision.step.do),
     };
   });
 
-const movesOf = (w: Simulation, sweep: Sweep, spent: Spent): Move[] => {
+const listMoves = (sim: Simulation, sweep: Sweep, spent: Spent): Move[] => {
   const { budget } = sweep;
   const left = (kind: (typeof KINDS)[number]): boolean => spent[kind] < (budget[kind] ?? 0);
   const moves: Move[] = [{ line: 'pass' }];
-  if (w.view !== undefined) {
+  if (sim.view !== undefined) {
     moves.push({ line: 'forget' });
     if (left('late')) moves.push({ line: 'pass late', costs: 'late' });
   } else if (left('late')) moves.push({ line: 'remember' });
-  for (const whose of ['kubelet', 'etcd', 'crossplane', 'collector']) moves.push({ line: `turn ${whose}` });
+  for (const component of ['kubelet', 'etcd', 'crossplane', 'collector']) moves.push({ line: `turn ${component}` });
   if (left('jumps')) moves.push({ line: `turn ${LONG_MS}`, costs: 'jumps' });
   if (left('edits')) for (const edit of sweep.edits) moves.push({ line: edit, costs: 'edits' });
   if (left('faults')) {
     for (const fault of sweep.faults) {
       if (!fault.includes(ANY)) moves.push({ line: fault, costs: 'faults' });
-      else for (const { name } of w.members) moves.push({ line: fault.replace(ANY, name), costs: 'faults' });
+      else for (const { name } of sim.members) moves.push({ line: fault.replace(ANY, name), costs: 'faults' });
     }
   }
-  for (const pod of w.pods) {
+  for (const pod of sim.pods) {
     if (pod.lost) moves.push({ line: `recover ${pod.member}` });
     if (pod.cut === true) moves.push({ line: `cut ${pod.member} off` });
     if (pod.lagging === true) moves.push({ line: `lag ${pod.member} off` });
@@ -181,118 +197,119 @@ const movesOf = (w: Simulation, sweep: Sweep, spent: Spent): Move[] => {
 /**
  * Clears all faults: nodes return, connectivity is restored and Crossplane runs. Destroyed data and objects stay lost.
  */
-const heal = (w: Simulation): void => {
-  w.composing = true;
-  w.refusing = w.unschedulable = w.unprovisioned = w.imageTrouble = w.view = undefined;
-  w.blind = { etcdCluster: false, namespace: false, etcd: false };
-  for (const pod of w.pods) Object.assign(pod, { lost: false, unreachable: false, cut: false, lagging: false });
+const clearFaults = (sim: Simulation): void => {
+  sim.composing = true;
+  sim.podRejection = sim.unschedulable = sim.unprovisioned = sim.imagePullError = sim.view = undefined;
+  sim.unreadable = { etcdCluster: false, namespace: false, etcd: false };
+  for (const pod of sim.pods) Object.assign(pod, { lost: false, unreachable: false, cut: false, lagging: false });
 };
 
 /** Wait reasons that only manual action can resolve. Their messages explain what to do. */
-const WAITS_FOR_PERSON = new Set<string>(['QuorumLost', 'ForeignData', 'VolumeLost', 'ReplacementHeld']);
+const MANUAL_ACTION_REASONS = new Set<string>(['QuorumLost', 'ForeignData', 'VolumeLost', 'ReplacementHeld']);
 
 /** Whether a condition reports the reason, since users read conditions rather than the controller's last decision. */
-const isReported = (w: Simulation, reason: string): boolean =>
-  (w.quorum?.status.conditions ?? []).some(
+const isReported = (sim: Simulation, reason: string): boolean =>
+  (sim.quorum?.status.conditions ?? []).some(
     (one) => one.reason === reason || (one.status === 'True' && (one.type === 'Degraded' || one.type === 'Stalled')),
   );
 
 /** Returns the outcome of a fault-free run, or undefined if a run must not end in this state. */
-const endOf = (w: Simulation, { step, clusterState }: Decision): string | undefined => {
+const classifyOutcome = (sim: Simulation, { step, clusterState }: Decision): string | undefined => {
   if (step.do === 'AskHuman') return `AskHuman ${step.reason}`;
   if (step.do === 'Settled') {
     const serving = clusterState.occupied.filter((slot) => slot.serving).length;
-    return w.etcdCluster === undefined || serving === w.etcdCluster.replicas ? 'Settled' : undefined;
+    return sim.etcdCluster === undefined || serving === sim.etcdCluster.replicas ? 'Settled' : undefined;
   }
   if (step.do !== 'Wait') return undefined;
-  if (w.etcdCluster === undefined) return w.pods.length + w.volumes.length + w.early.length === 0 ? 'Gone' : undefined;
-  if (step.reason === 'Paused' && w.etcdCluster.replicas === 0) return 'Paused';
-  return WAITS_FOR_PERSON.has(step.reason) && isReported(w, step.reason) ? `Wait ${step.reason}` : undefined;
+  if (sim.etcdCluster === undefined)
+    return sim.pods.length + sim.volumes.length + sim.early.length === 0 ? 'Gone' : undefined;
+  if (step.reason === 'Paused' && sim.etcdCluster.replicas === 0) return 'Paused';
+  return MANUAL_ACTION_REASONS.has(step.reason) && isReported(sim, step.reason) ? `Wait ${step.reason}` : undefined;
 };
 
 /** Increasing delays, because rules wait for seconds, for minutes, or for as long as `--node-patience`. */
-const PATIENCE_MS = [1_000, 1_000, 5_000, 10_000, 60_000, 600_000, 3_600_000];
+const IDLE_DELAYS_MS = [1_000, 1_000, 5_000, 10_000, 60_000, 600_000, 3_600_000];
 
 /**
- * Continues from `w` without new faults until the state stops changing. `good` caches the states known to reach an
+ * Continues from `sim` without new faults until the state stops changing. `good` caches the states known to reach an
  * allowed outcome, so most runs need only a few moves.
  */
 const runFair = (
-  w: Simulation,
+  sim: Simulation,
   planner: Planner,
   good: Map<string, string>,
-  tell?: (directive: string, told: string) => void,
+  emit?: (directive: string, output: string) => void,
 ): string => {
-  const way: string[] = [];
+  const path: string[] = [];
   let idle = 0;
-  heal(w);
-  let print = fingerprintOf(w);
-  for (let i = 0; i < FAIR_MOVES; i += 1) {
-    const known = good.get(print);
+  clearFaults(sim);
+  let fingerprint = fingerprintOf(sim);
+  for (let i = 0; i < MAX_FAIR_MOVES; i += 1) {
+    const known = good.get(fingerprint);
     if (known !== undefined && idle === 0) {
-      for (const one of way) good.set(one, known);
+      for (const one of path) good.set(one, known);
       return known;
     }
-    if (idle === 0) way.push(print);
-    const own = make(w, { line: 'pass' }, planner);
-    tell?.('pass', own.told());
-    if (!own.rests) {
+    if (idle === 0) path.push(fingerprint);
+    const own = applyMove(sim, { line: 'pass' }, planner);
+    emit?.('pass', own.format());
+    if (!own.idle) {
       idle = 0;
-      print = fingerprintOf(w);
+      fingerprint = fingerprintOf(sim);
       continue;
     }
-    const ms = PATIENCE_MS[idle] ?? 0;
-    checked(w, () => turn(w, ms));
-    tell?.(`turn ${ms}`, 'ok');
-    const before = print;
-    print = fingerprintOf(w);
-    idle = print === before ? idle + 1 : 0;
-    if (idle < PATIENCE_MS.length) continue;
-    const last = planner.decide(observe(w));
-    const end = endOf(w, last);
+    const ms = IDLE_DELAYS_MS[idle] ?? 0;
+    checked(sim, () => turn(sim, ms));
+    emit?.(`turn ${ms}`, 'ok');
+    const before = fingerprint;
+    fingerprint = fingerprintOf(sim);
+    idle = fingerprint === before ? idle + 1 : 0;
+    if (idle < IDLE_DELAYS_MS.length) continue;
+    const last = planner.decide(observe(sim));
+    const end = classifyOutcome(sim, last);
     if (end === undefined)
       throw new Violation(`without new faults, the run ends in ${line(last, undefined)} (${last.sketch})`);
-    for (const one of way) good.set(one, end);
+    for (const one of path) good.set(one, end);
     return end;
   }
-  throw new Violation(`without new faults, the run does not terminate within ${FAIR_MOVES} moves`);
+  throw new Violation(`without new faults, the run does not terminate within ${MAX_FAIR_MOVES} moves`);
 };
 
 type Node = { readonly from: number; readonly move: Move | undefined; readonly spent: Spent; readonly depth: number };
 
 /** The maximum number of moves from the fault-free run that a counterexample includes. */
-const TOLD_FAIR = 40;
+const MAX_PRINTED_FAIR_MOVES = 40;
 
 /** Formats the moves and their results as a scenario file. With `fair`, the fault-free run is appended. */
-export const storyOf = (
+export const formatScenario = (
   sweep: Pick<Sweep, 'prelude'>,
   moves: readonly Move[],
   planner: Planner,
   why: string,
   fair: boolean,
 ): string => {
-  const w = emptySimulation();
+  const sim = emptySimulation();
   const lines = [`# ${why}`, ''];
-  const tell = (directive: string, told: string): void => void lines.push(directive, '----', told, '');
-  for (const directive of sweep.prelude) tell(directive, play(w, directive));
+  const emit = (directive: string, output: string): void => void lines.push(directive, '----', output, '');
+  for (const directive of sweep.prelude) emit(directive, runCommand(sim, directive));
   try {
     for (const move of moves) {
-      let told = '';
+      let output = '';
       try {
-        told = make(w, move, planner).told();
+        output = applyMove(sim, move, planner).format();
       } catch (error) {
-        tell(move.line, error instanceof Error ? error.message : String(error));
+        emit(move.line, error instanceof Error ? error.message : String(error));
         throw error;
       }
-      tell(move.line, told);
+      emit(move.line, output);
     }
     if (fair) {
       lines.push('# No new faults are injected from here on.', '');
-      let told = 0;
-      runFair(w, planner, new Map(), (directive, answer) => {
-        told += 1;
-        if (told <= TOLD_FAIR) tell(directive, answer);
-        else if (told === TOLD_FAIR + 1) lines.push('# … and so on.', '');
+      let output = 0;
+      runFair(sim, planner, new Map(), (directive, answer) => {
+        output += 1;
+        if (output <= MAX_PRINTED_FAIR_MOVES) emit(directive, answer);
+        else if (output === MAX_PRINTED_FAIR_MOVES + 1) lines.push('# … and so on.', '');
       });
     }
   } catch (error) {
@@ -306,19 +323,19 @@ export const explore = (
   planner: Planner,
   limits: Limits = {},
   onProgress?: (states: number) => void,
-): Explored => {
+): ExplorationResult => {
   const deadline = performance.now() + (limits.seconds ?? Number.POSITIVE_INFINITY) * 1_000;
   const first = emptySimulation();
-  for (const directive of sweep.prelude) play(first, directive);
-  const nodes: Node[] = [{ from: -1, move: undefined, spent: NOTHING, depth: 0 }];
-  const observed = new Set([fingerprintOf(first, JSON.stringify(NOTHING))]);
+  for (const directive of sweep.prelude) runCommand(first, directive);
+  const nodes: Node[] = [{ from: -1, move: undefined, spent: NOTHING_SPENT, depth: 0 }];
+  const observed = new Set([fingerprintOf(first, JSON.stringify(NOTHING_SPENT))]);
   const good = new Map<string, string>();
   const ends = new Map<string, number>();
   let frontier: { readonly node: number; readonly packed: Buffer }[] = [{ node: 0, packed: pack(first) }];
   let edges = 0;
   let depth = 0;
 
-  const wayTo = (node: number): Move[] => {
+  const pathTo = (node: number): Move[] => {
     const moves: Move[] = [];
     for (let at = node; at > 0; at = nodes[at]?.from ?? 0) {
       const { move } = nodes[at] ?? {};
@@ -326,7 +343,7 @@ export const explore = (
     }
     return moves;
   };
-  const result = (complete: boolean, violation?: Counterexample): Explored => ({
+  const result = (complete: boolean, violation?: Counterexample): ExplorationResult => ({
     states: nodes.length,
     edges,
     depth,
@@ -334,23 +351,23 @@ export const explore = (
     violation,
     ends,
   });
-  const found = (moves: readonly Move[], error: unknown, fair: boolean): Explored => {
+  const found = (moves: readonly Move[], error: unknown, fair: boolean): ExplorationResult => {
     if (!(error instanceof Error)) throw error;
     const why = error instanceof Violation ? error.message : `${error.stack}`;
     return result(false, {
       sweep: sweep.name,
       why,
-      story: storyOf(sweep, moves, planner, why, fair),
+      scenario: formatScenario(sweep, moves, planner, why, fair),
       moves: moves.length,
     });
   };
-  const judge = (w: Simulation): void => {
-    const end = runFair(w, planner, good);
+  const checkLiveness = (sim: Simulation): void => {
+    const end = runFair(sim, planner, good);
     ends.set(end, (ends.get(end) ?? 0) + 1);
   };
 
   try {
-    judge(unpack(pack(first)));
+    checkLiveness(unpack(pack(first)));
   } catch (error) {
     return found([], error, true);
   }
@@ -359,40 +376,41 @@ export const explore = (
     depth += 1;
     const next: typeof frontier = [];
     for (const { node, packed } of frontier) {
-      const { spent } = nodes[node] ?? { spent: NOTHING };
-      const moves = movesOf(unpack(packed), sweep, spent);
+      const { spent } = nodes[node] ?? { spent: NOTHING_SPENT };
+      const moves = listMoves(unpack(packed), sweep, spent);
       if (spent.deaths < (sweep.budget.deaths ?? 0)) {
-        for (let life = 0; life < DEATHS_TRIED; life += 1) moves.push({ line: `die after=${life}`, costs: 'deaths' });
+        for (let crashAfter = 0; crashAfter < MAX_CRASH_POINTS; crashAfter += 1)
+          moves.push({ line: `die after=${crashAfter}`, costs: 'deaths' });
       }
       let survives = false;
       for (const move of moves) {
         if (survives && move.costs === 'deaths') continue;
         if (performance.now() > deadline || nodes.length >= (limits.states ?? Number.POSITIVE_INFINITY))
           return result(false);
-        const w = unpack(packed);
+        const sim = unpack(packed);
         edges += 1;
         try {
-          const { over } = make(w, move, planner);
+          const { survived: over } = applyMove(sim, move, planner);
           // The reconcile finished before the crash point, so it would also finish before any later one.
           if (over) {
             survives = true;
             continue;
           }
         } catch (error) {
-          return found([...wayTo(node), move], error, false);
+          return found([...pathTo(node), move], error, false);
         }
         const paid = move.costs === undefined ? spent : { ...spent, [move.costs]: spent[move.costs] + 1 };
-        const print = fingerprintOf(w, JSON.stringify(paid));
-        if (observed.has(print)) continue;
-        observed.add(print);
+        const fingerprint = fingerprintOf(sim, JSON.stringify(paid));
+        if (observed.has(fingerprint)) continue;
+        observed.add(fingerprint);
         nodes.push({ from: node, move, spent: paid, depth });
         const own = nodes.length - 1;
-        next.push({ node: own, packed: pack(w) });
+        next.push({ node: own, packed: pack(sim) });
         if (nodes.length % 1_000 === 0) onProgress?.(nodes.length);
         try {
-          judge(w);
+          checkLiveness(sim);
         } catch (error) {
-          return found(wayTo(own), error, true);
+          return found(pathTo(own), error, true);
         }
       }
     }

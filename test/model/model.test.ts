@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { play, playAll } from '../scenarios/runner.ts';
+import { runCommand, runScenarioFile } from '../scenarios/runner.ts';
 import { emptySimulation, REAL_PLANNER } from '../scenarios/simulate.ts';
-import { breaks, brokenPlanner } from './breaks.ts';
-import { explore, type Sweep, storyOf } from './explorer.ts';
+import { explore, formatScenario, type Sweep } from './explorer.ts';
+import { brokenPlanner, injectedBugs } from './injected-bugs.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
 import { sweeps } from './sweeps.ts';
 
@@ -17,18 +17,18 @@ describe('the model checker', () => {
   for (const sweep of sweeps) {
     it(`finds no violation in the first states of the sweep "${sweep.name}"`, () => {
       const { violation, states } = explore(sweep, REAL_PLANNER, { states: STATES });
-      assert.equal(violation, undefined, `${violation?.why}\n${violation?.story}`);
+      assert.equal(violation, undefined, `${violation?.why}\n${violation?.scenario}`);
       assert.equal(states, STATES, 'fewer states were explored than requested');
     });
   }
 
-  for (const [name, broken] of Object.entries(breaks)) {
-    it(`finds a violation when ${broken.what}`, (t) => {
+  for (const [name, broken] of Object.entries(injectedBugs)) {
+    it(`finds a violation when ${broken.description}`, (t) => {
       const { violation } = explore({ name, ...broken.sweep }, brokenPlanner(broken), { states: 5_000 });
       assert.ok(violation, 'no violation was found');
       t.diagnostic(`after ${violation.moves} moves: ${violation.why}`);
       assert.doesNotMatch(violation.why, /\.ts:\d+/, 'expected a violation, not an unexpected exception');
-      assert.ok(violation.story.includes(broken.sweep.prelude[0] ?? ''), violation.story);
+      assert.ok(violation.scenario.includes(broken.sweep.prelude[0] ?? ''), violation.scenario);
     });
   }
 
@@ -43,14 +43,14 @@ describe('the model checker', () => {
       'remember',
       'pass late',
     ];
-    const scenario = storyOf(
+    const scenario = formatScenario(
       sweep,
       moves.map((line) => ({ line })),
       REAL_PLANNER,
       'an example',
       true,
     );
-    const { actual, chapters } = playAll(scenario);
+    const { actual, entries: chapters } = runScenarioFile(scenario);
     assert.equal(actual, scenario, 'replaying the scenario gives different results');
     assert.ok(chapters.length > moves.length + sweep.prelude.length, 'the fault-free run is missing');
   });
@@ -66,15 +66,15 @@ describe('the model checker', () => {
 });
 
 describe('the fingerprint of a state', () => {
-  const grown = (...directives: readonly string[]) => {
+  const simulate = (...directives: readonly string[]) => {
     const w = emptySimulation();
-    for (const directive of directives) play(w, directive);
+    for (const directive of directives) runCommand(w, directive);
     return w;
   };
 
   it('ignores member names but reflects other changes', () => {
-    const one = grown('claim replicas=1', 'run');
-    const renamed = grown(
+    const one = simulate('claim replicas=1', 'run');
+    const renamed = simulate(
       'claim replicas=3',
       'turn crossplane',
       'claim replicas=1',
@@ -84,14 +84,14 @@ describe('the fingerprint of a state', () => {
     );
     assert.notDeepEqual(one.pods[0]?.name, renamed.pods[0]?.name);
     // The highest revision that the controller has observed is part of the state.
-    play(one, 'pass');
-    play(renamed, 'pass');
-    const print = fingerprintOf(one);
-    assert.equal(fingerprintOf(renamed), print);
-    assert.equal(fingerprintOf(unpack(pack(one))), print);
-    play(one, 'pass');
-    assert.equal(fingerprintOf(one), print, 'a no-op reconcile must not change the fingerprint');
-    play(one, 'lag demo-0');
-    assert.notEqual(fingerprintOf(one), print);
+    runCommand(one, 'pass');
+    runCommand(renamed, 'pass');
+    const fingerprint = fingerprintOf(one);
+    assert.equal(fingerprintOf(renamed), fingerprint);
+    assert.equal(fingerprintOf(unpack(pack(one))), fingerprint);
+    runCommand(one, 'pass');
+    assert.equal(fingerprintOf(one), fingerprint, 'a no-op reconcile must not change the fingerprint');
+    runCommand(one, 'lag demo-0');
+    assert.notEqual(fingerprintOf(one), fingerprint);
   });
 });

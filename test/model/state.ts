@@ -10,7 +10,7 @@ import type { Simulation } from '../scenarios/simulate.ts';
  * Counters, clocks and human-readable messages do not affect behaviour. Time-dependent rules are reached through the
  * move `turn 130000`.
  */
-const LEFT_OUT = new Set([
+const IGNORED_KEYS = new Set([
   'now',
   'draws',
   'writes',
@@ -29,31 +29,31 @@ const LEFT_OUT = new Set([
 /** Matches the tokens, UIDs and etcd IDs that the simulation generates. */
 const NAMES = /\baa[a-z]{3}\b|\b[0-9a-f]{6,8}\b|\b(?:pod|volume|member|quorum|claim|op|budget|c)-\d+\b|"r-?\d+"/g;
 
-const short = new Map<string, string>();
+const shortConfigCache = new Map<string, string>();
 /**
  * Reduces a configuration file to its member list and a hash of the rest, which keeps the fingerprint's input small.
  */
-const shortened = (config: string): string => {
-  const known = short.get(config);
+const shortenConfig = (config: string): string => {
+  const known = shortConfigCache.get(config);
   if (known !== undefined) return known;
   const fields = [...config.matchAll(/^(initial-cluster(?:-state)?): "(.*)"$/gm)].map(([, , value]) => value);
   const rest = config.replaceAll(NAMES, '').replaceAll(/^initial-cluster.*$/gm, '');
   const result = `${fields.join(' ')} ${createHash('sha1').update(rest).digest('base64').slice(0, 6)}`;
-  if (short.size > 10_000) short.clear();
-  short.set(config, result);
+  if (shortConfigCache.size > 10_000) shortConfigCache.clear();
+  shortConfigCache.set(config, result);
   return result;
 };
 
-const text = (w: Simulation): string => {
+const text = (sim: Simulation): string => {
   const revisions = new Set<bigint>();
   const plain = JSON.stringify(
     {
-      ...w,
-      view: w.view === undefined ? undefined : { ...w.view, quorum: { ...w.view.quorum, version: 0 } },
-      quorum: w.quorum === undefined ? undefined : { ...w.quorum, version: 0 },
-      pods: w.pods.map((pod) => ({
+      ...sim,
+      view: sim.view === undefined ? undefined : { ...sim.view, quorum: { ...sim.view.quorum, version: 0 } },
+      quorum: sim.quorum === undefined ? undefined : { ...sim.quorum, version: 0 },
+      pods: sim.pods.map((pod) => ({
         ...pod,
-        config: shortened(pod.config),
+        config: shortenConfig(pod.config),
         verified: pod.verified !== undefined && pod.verified === pod.container.id,
         container: {
           running: pod.container.running,
@@ -66,7 +66,7 @@ const text = (w: Simulation): string => {
       })),
     },
     (key, value: unknown) => {
-      if (LEFT_OUT.has(key)) return undefined;
+      if (IGNORED_KEYS.has(key)) return undefined;
       if (typeof value !== 'bigint') return value;
       revisions.add(value);
       return `r${value}`;
@@ -85,8 +85,8 @@ const text = (w: Simulation): string => {
   });
 };
 
-export const fingerprintOf = (w: Simulation, more = ''): string =>
-  createHash('sha1').update(text(w)).update(more).digest('base64').slice(0, 20);
+export const fingerprintOf = (sim: Simulation, more = ''): string =>
+  createHash('sha1').update(text(sim)).update(more).digest('base64').slice(0, 20);
 
-export const pack = (w: Simulation): Buffer => serialize(w);
+export const pack = (sim: Simulation): Buffer => serialize(sim);
 export const unpack = (packed: Buffer): Simulation => deserialize(packed) as Simulation;

@@ -1,7 +1,10 @@
 /** The model checker's sweeps. Each is small enough that all or nearly all of its states can be explored. */
 import type { Budget, Sweep } from './explorer.ts';
 
-const settled = (replicas: number, how = ''): readonly string[] => [`claim replicas=${replicas}${how}`, 'run'];
+const steadyStatePrelude = (replicas: number, how = ''): readonly string[] => [
+  `claim replicas=${replicas}${how}`,
+  'run',
+];
 
 const DATA_FAULTS = ['restart %', 'wipe % ended', 'delete pod %', 'delete volume %'] as const;
 const NODE_FAULTS = ['lose %', 'cut %', 'lag %', 'fail %'] as const;
@@ -37,66 +40,66 @@ export const sweeps: readonly Sweep[] = [
   ),
   sweep(
     '1 to 2, with crashes',
-    settled(1),
+    steadyStatePrelude(1),
     { edits: 1, deaths: 1, faults: 1 },
     { edits: ['claim replicas=2'], faults: [...DATA_FAULTS, ...NODE_FAULTS] },
   ),
   sweep(
     '1 to 2 and back, with stale reads',
-    settled(1),
+    steadyStatePrelude(1),
     { edits: 2, late: 1 },
     { edits: ['claim replicas=2', 'claim replicas=1'] },
   ),
   sweep(
     '3 to 2 to 1, with crashes',
-    settled(3),
+    steadyStatePrelude(3),
     { edits: 2, deaths: 1 },
     { edits: ['claim replicas=2', 'claim replicas=1'] },
   ),
   sweep(
     '3 to 5',
-    settled(3),
+    steadyStatePrelude(3),
     { edits: 1, faults: 1 },
     { edits: ['claim replicas=5'], faults: ['restart %', 'lose %', 'cut %'] },
   ),
   sweep(
     '5 to 3',
-    settled(5),
+    steadyStatePrelude(5),
     { edits: 1, faults: 1 },
     { edits: ['claim replicas=3'], faults: ['restart %', 'lose %'] },
   ),
-  sweep('3 with data faults', settled(3), { faults: 2, deaths: 1 }, { faults: DATA_FAULTS }),
-  sweep('3 with node faults', settled(3), { faults: 2, jumps: 1 }, { faults: NODE_FAULTS }),
-  sweep('3 with record faults', settled(3), { faults: 2, deaths: 1 }, { faults: RECORD_FAULTS }),
+  sweep('3 with data faults', steadyStatePrelude(3), { faults: 2, deaths: 1 }, { faults: DATA_FAULTS }),
+  sweep('3 with node faults', steadyStatePrelude(3), { faults: 2, jumps: 1 }, { faults: NODE_FAULTS }),
+  sweep('3 with record faults', steadyStatePrelude(3), { faults: 2, deaths: 1 }, { faults: RECORD_FAULTS }),
   sweep(
     '3 in memory',
-    settled(3, ' memory'),
+    steadyStatePrelude(3, ' memory'),
     { faults: 1, deaths: 1, edits: 1 },
     { faults: ['restart %', 'delete pod %', 'lose %', 'cut %'], edits: ['claim replicas=2'] },
   ),
   sweep(
     '3 paused and resumed',
-    settled(3),
+    steadyStatePrelude(3),
     { edits: 2, deaths: 1, faults: 1 },
     { edits: ['claim replicas=0', 'claim replicas=3', 'claim replicas=1'], faults: ['delete volume %', 'restart %'] },
   ),
   sweep(
     '3 rolled and upgraded',
-    settled(3, ' version=3.5.35'),
+    steadyStatePrelude(3, ' version=3.5.35'),
     { edits: 2, faults: 1, deaths: 1 },
     { edits: ['claim version=3.6.16', 'claim template=2', 'claim version=3.5.35'], faults: ['restart %', 'cut %'] },
   ),
   sweep(
     '3 with stale reads',
-    settled(3),
+    steadyStatePrelude(3),
     { late: 2, edits: 1, faults: 1 },
     { edits: ['claim replicas=2', 'claim template=2'], faults: ['restart %', 'delete pod %'] },
   ),
 ];
 
 /** Builds the sweep described by the command-line options. */
-export const sweepOf = (size: number, budget: Budget): Sweep =>
-  sweep(`${size} members`, settled(size), budget, {
+export const buildCustomSweep = (size: number, budget: Budget): Sweep =>
+  sweep(`${size} members`, steadyStatePrelude(size), budget, {
     faults: [...DATA_FAULTS, ...NODE_FAULTS, ...RECORD_FAULTS],
     edits: [
       ...[0, 1, 2, 3, 5].filter((n) => n !== size).map((n) => `claim replicas=${n}`),

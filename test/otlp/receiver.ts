@@ -68,7 +68,7 @@ export type OtlpReceiver = {
   readonly spans: readonly ReceivedSpan[];
   readonly requests: readonly { readonly path: string; readonly headers: IncomingHttpHeaders }[];
   /** Sets the HTTP status of subsequent responses. */
-  answer(status: number): void;
+  respondWith(status: number): void;
   close(): Promise<void>;
 };
 
@@ -112,7 +112,7 @@ export const startOtlpReceiver = async (port = 0): Promise<OtlpReceiver> => {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     spans,
     requests,
-    answer: (next) => {
+    respondWith: (next) => {
       status = next;
     },
     close: async () => {
@@ -124,7 +124,10 @@ export const startOtlpReceiver = async (port = 0): Promise<OtlpReceiver> => {
 };
 
 /** Renders a trace as an indented tree, ordered by start time. */
-export const picture = (spans: readonly ReceivedSpan[], note: (span: ReceivedSpan) => string = () => ''): string => {
+export const formatTrace = (
+  spans: readonly ReceivedSpan[],
+  note: (span: ReceivedSpan) => string = () => '',
+): string => {
   const ids = new Set(spans.map(({ spanId }) => spanId));
   const lines = (parent: string | undefined, depth: number): string[] =>
     spans

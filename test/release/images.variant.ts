@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { buildFunctionPackage } from '../../scripts/release/build.ts';
 import { architecture as ownArchitecture } from '../../scripts/release/image-archive.ts';
@@ -13,8 +13,8 @@ import {
   type Architecture,
   architectures,
   debianPackages,
+  libraryPaths,
   pinnedNodeSystem,
-  places,
 } from '../../scripts/release/pinned-node-files.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 
@@ -24,48 +24,48 @@ type Descriptor = {
   readonly annotations?: Readonly<Record<string, string>>;
 };
 
-let folder: string;
+let directory: string;
 let images: readonly Descriptor[];
 
-const blob = (digest: string): string => join(folder, 'blobs', digest.replace(':', '/'));
+const blob = (digest: string): string => join(directory, 'blobs', digest.replace(':', '/'));
 const json = async <T>(path: string): Promise<T> => JSON.parse(await readFile(path, 'utf8')) as T;
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'images-'));
+  directory = await mkdtemp(join(tmpdir(), 'images-'));
   await ensureBuilds([builds.crossplaneCli]);
   // Ubuntu lacks the Debian keyring, which apt needs to verify the libraries.
   await ensureProgram('/usr/share/keyrings/debian-archive-keyring.gpg', 'debian-archive-keyring', console.error);
   const crossplane = (args: readonly string[]): Promise<string> =>
-    run([programPath(builds.crossplaneCli, 'crossplane'), ...args]);
+    run([binaryPath(builds.crossplaneCli, 'crossplane'), ...args]);
   const archives: string[] = [];
   for (const architecture of architectures) {
     const system = await pinnedNodeSystem(architecture, Object.keys(debianPackages));
-    const how = { system, out: join(folder, architecture), tag: 'v1.2.3' };
+    const how = { system, out: join(directory, architecture), tag: 'v1.2.3' };
     archives.push((await buildFunctionPackage(crossplane, how)).archive);
   }
   const { archive, digest } = await imageIndex(archives, 'v1.2.3');
-  await writeFile(join(folder, 'index.tar'), archive);
-  await run(['tar', '-xf', 'index.tar'], { cwd: folder });
+  await writeFile(join(directory, 'index.tar'), archive);
+  await run(['tar', '-xf', 'index.tar'], { cwd: directory });
   images = (await json<{ manifests: Descriptor[] }>(blob(digest))).manifests;
   assert.deepEqual(
     images.map(({ platform }) => platform?.architecture),
     architectures,
   );
   for (const { digest, platform } of images) {
-    const root = join(folder, `root-${platform?.architecture}`);
+    const root = join(directory, `root-${platform?.architecture}`);
     await mkdir(root);
     const { layers } = await json<{ layers: Descriptor[] }>(blob(digest));
     for (const layer of layers) await run(['tar', '-xzf', blob(layer.digest), '-C', root]);
   }
 });
-after(() => rm(folder, { recursive: true }));
+after(() => rm(directory, { recursive: true }));
 
 /** The `e_machine` value in the ELF header for each architecture. */
 const machines: Readonly<Record<Architecture, number>> = { amd64: 62, arm64: 183 };
 
 for (const architecture of architectures) {
   test(`all binaries and libraries in the ${architecture} image are built for that architecture`, async () => {
-    const root = join(folder, `root-${architecture}`);
+    const root = join(directory, `root-${architecture}`);
     const found: string[] = [];
     for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
       if (!entry.isFile()) continue;
@@ -77,10 +77,10 @@ for (const architecture of architectures) {
       assert.equal(buffer.readUInt16LE(18), machines[architecture], path);
       found.push(entry.name);
     }
-    const { folder: place, loader } = places[architecture];
+    const { directory: libraryDirectory, loader } = libraryPaths[architecture];
     const libraries = ['libc.so.6', 'libdl.so.2', 'libgcc_s.so.1', 'libm.so.6', 'libpthread.so.0', 'libstdc++.so.6'];
     assert.deepEqual(found.sort(), [basename(loader), ...libraries, 'node'].sort());
-    const versions = [loader, `/lib/${place}/libc.so.6`].map(
+    const versions = [loader, `/lib/${libraryDirectory}/libc.so.6`].map(
       async (file) => /Debian GLIBC [\w.+-]+/.exec(await readFile(join(root, file), 'latin1'))?.[0],
     );
     const [ofLoader, ofLibrary] = await Promise.all(versions);
@@ -91,7 +91,7 @@ for (const architecture of architectures) {
 
 test('the function starts with only the files in the image', async () => {
   const node = ['/usr/local/bin/node', '/opt/etcd-operator/lib/main.mjs', '--help'];
-  assert.match(await run(['chroot', join(folder, `root-${ownArchitecture}`), ...node]), /--metrics-address/);
+  assert.match(await run(['chroot', join(directory, `root-${ownArchitecture}`), ...node]), /--metrics-address/);
 });
 
 test('the package metadata layer has the annotation that Crossplane looks for', async () => {

@@ -11,11 +11,11 @@ import { singleExecutable } from '../../scripts/release/plugin-files.ts';
 import { startFakeKube } from '../fakes/fake-kube.ts';
 
 test('the single executable includes all commands, even lazily loaded ones', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'executable-'));
+  const directory = await mkdtemp(join(tmpdir(), 'executable-'));
   const fake = await startFakeKube();
-  t.after(() => Promise.all([fake.close(), rm(folder, { recursive: true })]));
-  const program = join(folder, 'kubectl-etcd');
-  await writeFile(program, await singleExecutable(architecture === 'arm64' ? 'linux/arm64' : 'linux/amd64'), {
+  t.after(() => Promise.all([fake.close(), rm(directory, { recursive: true })]));
+  const binary = join(directory, 'kubectl-etcd');
+  await writeFile(binary, await singleExecutable(architecture === 'arm64' ? 'linux/arm64' : 'linux/amd64'), {
     mode: 0o755,
   });
   const config = {
@@ -24,13 +24,13 @@ test('the single executable includes all commands, even lazily loaded ones', asy
     clusters: [{ name: 'one', cluster: { server: fake.url } }],
     users: [{ name: 'me', user: {} }],
   };
-  await writeFile(join(folder, 'config'), JSON.stringify(config));
+  await writeFile(join(directory, 'config'), JSON.stringify(config));
   // A fake kubectl that echoes the input of a dry run.
-  await writeFile(join(folder, 'kubectl'), '#!/bin/sh\ncat\n', { mode: 0o755 });
+  await writeFile(join(directory, 'kubectl'), '#!/bin/sh\ncat\n', { mode: 0o755 });
   const etcdCluster = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
-  await writeFile(join(folder, 'claim.json'), JSON.stringify(etcdCluster));
-  const env = { HOME: folder, KUBECONFIG: join(folder, 'config'), PATH: `${folder}:/usr/bin:/bin` };
-  const answer = (...args: string[]): Promise<string> => run([program, ...args], { cwd: folder, env });
-  assert.equal(await answer('version', '--client'), `kubectl-etcd  ${release}\n`);
-  assert.match(await answer('plan', '-f', 'claim.json'), /^This creates a new cluster new with etcd 3\.6\.16/);
+  await writeFile(join(directory, 'claim.json'), JSON.stringify(etcdCluster));
+  const env = { HOME: directory, KUBECONFIG: join(directory, 'config'), PATH: `${directory}:/usr/bin:/bin` };
+  const runPlugin = (...args: string[]): Promise<string> => run([binary, ...args], { cwd: directory, env });
+  assert.equal(await runPlugin('version', '--client'), `kubectl-etcd  ${release}\n`);
+  assert.match(await runPlugin('plan', '-f', 'claim.json'), /^This creates a new cluster new with etcd 3\.6\.16/);
 });

@@ -54,10 +54,10 @@ const bundleTests = [
 
 /** Slow unit tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */
 const slowestUnitTests = ['test/controllers/scenarios-*.test.ts'];
-const slowUnitTests = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios}/*.test.ts'];
+const slowUnitTests = ['test/controllers/{random-faults,many-clusters}.test.ts', 'test/{model,scenarios}/*.test.ts'];
 
 const nodeOnlyContracts = [
-  'runtime/adapters/etcd/{errors,health-probe,hostile-answers,message-fields}.test.ts',
+  'runtime/adapters/etcd/{errors,health-probe,malicious-responses,message-fields}.test.ts',
   'test/contract/{kube-in-process,s3-options}.test.ts',
 ];
 

@@ -32,7 +32,7 @@ import type {
   ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
 import { classify } from '../../runtime/core/cluster/state.ts';
-import { bootstrapConfig, joiningConfig, settledConfig } from '../../runtime/core/pods/member-config.ts';
+import { bootstrapConfig, joiningConfig, restartConfig } from '../../runtime/core/pods/member-config.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdMember } from '../../runtime/ports/etcd.ts';
 
@@ -54,7 +54,7 @@ export type Shape = {
   readonly label: string | undefined;
 };
 
-export const SHAPE: Shape = {
+export const DEFAULT_SHAPE: Shape = {
   version: '3.6.16',
   medium: '',
   retention: 'Delete',
@@ -87,7 +87,13 @@ export const restartHash = ({ version, template, options, medium }: Shape): stri
 export const templateHash = (shape: Shape): string => `${restartHash(shape)}/${shape.label ?? ''}`;
 export const appliedMetadata = (shape: Shape): string => metadataRecord(metadataOf(shape));
 
-export const listed = (member: string, token: string, id: string, isLearner = false, started = true): EtcdMember => {
+export const buildListedMember = (
+  member: string,
+  token: string,
+  id: string,
+  isLearner = false,
+  started = true,
+): EtcdMember => {
   const name = incarnationName(member, token);
   return {
     id,
@@ -98,7 +104,7 @@ export const listed = (member: string, token: string, id: string, isLearner = fa
   };
 };
 
-export const answer = (of: {
+export const buildEtcdStatus = (of: {
   clusterId: string;
   memberId: string;
   leaderId?: string | undefined;
@@ -111,7 +117,7 @@ export const answer = (of: {
   clusterId: of.clusterId,
   memberId: of.memberId,
   leaderId: of.leaderId,
-  version: of.version ?? SHAPE.version,
+  version: of.version ?? DEFAULT_SHAPE.version,
   storageVersion: of.storageVersion,
   downgradeTarget: of.downgradeTarget,
   dbSize: 0n,
@@ -139,7 +145,7 @@ const withConfigs = (observed: Observed): Observed => {
     if (slot === undefined || pod.config === undefined) return undefined;
     switch (pod.config) {
       case PENDING.locked:
-        return settledConfig(clusterState, slot, pod.incarnation)?.text;
+        return restartConfig(clusterState, slot, pod.incarnation)?.text;
       case PENDING.new:
         return bootstrapConfig(clusterState, slot, pod.incarnation)?.text;
       case PENDING.joining:
@@ -157,10 +163,10 @@ const withConfigs = (observed: Observed): Observed => {
   };
 };
 
-type Words = Map<string, string>;
+type Fields = Map<string, string>;
 
 /** Parses `a b=c` as the flag `a` and the key `b` with the value `c`. */
-const wordsOf = (text: string): Words =>
+const parseFields = (text: string): Fields =>
   new Map(
     (text.match(/(?:[^\s"]|"[^"]*")+/g) ?? []).map((word): [string, string] => {
       const at = word.indexOf('=');
@@ -168,12 +174,12 @@ const wordsOf = (text: string): Words =>
     }),
   );
 
-const refuse = (line: string, why: string): never => {
+const throwParseError = (line: string, why: string): never => {
   throw new Error(`scenario: ${why} in line "${line}"`);
 };
 
 /** Parses `ready`, `cordoned`, `gone`, `off`, or the number of seconds for which the node has not been ready. */
-const nodeState = (word: string): ObservedNode =>
+const parseNodeState = (word: string): ObservedNode =>
   word === 'ready' || word === 'gone'
     ? { is: word }
     : word === 'cordoned'
@@ -183,7 +189,7 @@ const nodeState = (word: string): ObservedNode =>
         : { is: 'notReady', since: START - Number(word) * 1_000 };
 
 /** `state` is either the container's waiting reason or the number of seconds for which it has run. */
-const otherContainer = (state: string): ObservedPod['unreadyOther'] => {
+const parseSidecar = (state: string): ObservedPod['unreadyOther'] => {
   const runs = /^\d+$/.test(state);
   const crashes = state === 'CrashLoopBackOff';
   return {
@@ -199,13 +205,13 @@ const otherContainer = (state: string): ObservedPod['unreadyOther'] => {
   };
 };
 
-const observedPod = (member: string, text: string, shape: Shape): ObservedPod => {
-  const words = wordsOf(text);
-  const [, token = ''] = [...words.keys()];
+const parsePod = (member: string, text: string, shape: Shape): ObservedPod => {
+  const fields = parseFields(text);
+  const [, token = ''] = [...fields.keys()];
   const name = incarnationName(member, token);
-  const has = (flag: string): boolean => words.has(flag);
+  const has = (flag: string): boolean => fields.has(flag);
   const started = has('running') || has('crashed');
-  const container = `containerd://${words.get('container') ?? `${name}-1`}`;
+  const container = `containerd://${fields.get('container') ?? `${name}-1`}`;
   return {
     name,
     uid: `pod-${name}`,
@@ -213,13 +219,13 @@ const observedPod = (member: string, text: string, shape: Shape): ObservedPod =>
     deleting: has('deleting'),
     phase: has('failed') ? 'Failed' : has('succeeded') ? 'Succeeded' : has('running') ? 'Running' : 'Pending',
     node: started || has('host') ? 'node-1' : undefined,
-    host: has('host') ? nodeState(words.get('host') ?? '') : undefined,
+    host: has('host') ? parseNodeState(fields.get('host') ?? '') : undefined,
     ip: started ? '10.0.0.1' : undefined,
     ready: has('ready'),
-    unschedulable: words.get('unschedulable'),
-    scheduledAt: has('scheduled') ? START - Number(words.get('scheduled')) * 1_000 : undefined,
-    createdAt: START - Number(words.get('age') ?? 60) * 1_000,
-    controllerUID: words.get('owner') ?? CLUSTER_UID,
+    unschedulable: fields.get('unschedulable'),
+    scheduledAt: has('scheduled') ? START - Number(fields.get('scheduled')) * 1_000 : undefined,
+    createdAt: START - Number(fields.get('age') ?? 60) * 1_000,
+    controllerUID: fields.get('owner') ?? CLUSTER_UID,
     voterRole: has('voter'),
     config: has('unconfigured')
       ? undefined
@@ -236,48 +242,48 @@ const observedPod = (member: string, text: string, shape: Shape): ObservedPod =>
     verifiedContainer: has('proven') ? container : has('proven-before') ? 'containerd://before' : undefined,
     container: {
       id: started ? container : undefined,
-      state: has('running') ? 'running' : has('crashed') || words.has('waiting') ? 'waiting' : 'unknown',
+      state: has('running') ? 'running' : has('crashed') || fields.has('waiting') ? 'waiting' : 'unknown',
       ready: has('ready') || (has('other') && has('running')),
-      restarts: Number(words.get('restarts') ?? 0),
-      waitingReason: words.get('waiting') ?? (has('crashed') ? 'CrashLoopBackOff' : undefined),
-      waitingMessage: words.get('message'),
-      startedAt: has('running') ? START - Number(words.get('runs') ?? 30) * 1_000 : undefined,
+      restarts: Number(fields.get('restarts') ?? 0),
+      waitingReason: fields.get('waiting') ?? (has('crashed') ? 'CrashLoopBackOff' : undefined),
+      waitingMessage: fields.get('message'),
+      startedAt: has('running') ? START - Number(fields.get('runs') ?? 30) * 1_000 : undefined,
       lastExit:
-        has('crashed') || words.has('exit')
+        has('crashed') || fields.has('exit')
           ? {
-              code: Number(words.get('exit') ?? 1),
-              reason: words.get('ended') ?? 'Error',
-              message: words.get('said') ?? '',
+              code: Number(fields.get('exit') ?? 1),
+              reason: fields.get('ended') ?? 'Error',
+              message: fields.get('said') ?? '',
               signal: undefined,
             }
           : undefined,
     },
-    unreadyOther: has('other') ? otherContainer(words.get('other') ?? '') : undefined,
+    unreadyOther: has('other') ? parseSidecar(fields.get('other') ?? '') : undefined,
     etcd: unknown('etcd is not running'),
   };
 };
 
-const observedVolume = (member: string, text: string, shape: Shape): ObservedVolume => {
-  const words = wordsOf(text);
-  const [, token = ''] = [...words.keys()];
+const parseVolume = (member: string, text: string, shape: Shape): ObservedVolume => {
+  const fields = parseFields(text);
+  const [, token = ''] = [...fields.keys()];
   const name = incarnationName(member, token);
-  const floor = words.get('floor');
+  const floor = fields.get('floor');
   return {
     name,
     uid: `volume-${name}`,
     incarnation: token,
-    deleting: words.has('deleting'),
-    phase: words.has('pending') ? 'Pending' : 'Bound',
+    deleting: fields.has('deleting'),
+    phase: fields.has('pending') ? 'Pending' : 'Bound',
     createdAt: START - 60_000,
     clusterUID: CLUSTER_UID,
-    clusterID: words.get('cluster'),
-    memberID: words.get('id'),
+    clusterID: fields.get('cluster'),
+    memberID: fields.get('id'),
     revisionFloor: floor === undefined ? undefined : BigInt(floor),
-    namespace: words.get('namespace') ?? NAMESPACE,
+    namespace: fields.get('namespace') ?? NAMESPACE,
     metadata: appliedMetadata(shape),
-    trouble: words.get('trouble'),
-    home: words.has('home')
-      ? known({ name: 'node n1', nodeName: 'n1', node: nodeState(words.get('home') ?? '') })
+    problem: fields.get('trouble'),
+    home: fields.has('home')
+      ? known({ name: 'node n1', nodeName: 'n1', node: parseNodeState(fields.get('home') ?? '') })
       : undefined,
   };
 };
@@ -294,20 +300,20 @@ const withAlarms = (members: readonly ObservedMember[], errors: readonly string[
     })),
   }));
 
-const ANSWER = /^answers (\w+)\/(\w+)@(\d+)(?: leader=(\w+))?( learner)?$/;
+const RESPONSE_PATTERN = /^answers (\w+)\/(\w+)@(\d+)(?: leader=(\w+))?( learner)?$/;
 
-const observedSlot = (line: string, shape: Shape): ObservedMember => {
+const parseSlot = (line: string, shape: Shape): ObservedMember => {
   const [head = '', ...parts] = line.split('|').map((part) => part.trim());
-  const words = wordsOf(head);
-  const ordinal = Number([...words.keys()][1]);
+  const fields = parseFields(head);
+  const ordinal = Number([...fields.keys()][1]);
   const name = memberName(CLUSTER, ordinal);
   const pods: ObservedPod[] = [];
   const volumes: ObservedVolume[] = [];
   for (const part of parts) {
-    if (part.startsWith('pod ')) pods.push(observedPod(name, part, shape));
-    else if (part.startsWith('volume ')) volumes.push(observedVolume(name, part, shape));
+    if (part.startsWith('pod ')) pods.push(parsePod(name, part, shape));
+    else if (part.startsWith('volume ')) volumes.push(parseVolume(name, part, shape));
     else if (part.startsWith('space ') || part.startsWith('hash ')) {
-      const pod = pods.pop() ?? refuse(line, '"space" or "hash" without a Pod');
+      const pod = pods.pop() ?? throwParseError(line, '"space" or "hash" without a Pod');
       const [a = '', b = '', c = ''] = (part.split(' ')[1] ?? '').split('/');
       pods.push(
         part.startsWith('hash ')
@@ -328,32 +334,32 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
                   dbSizeQuota: BigInt(c) * MIB,
                 }),
               }
-            : refuse(line, '"space" for a member that does not respond'),
+            : throwParseError(line, '"space" for a member that does not respond'),
       );
     } else {
-      const said = ANSWER.exec(part) ?? refuse(line, `"${part}" is not a Pod, volume or response`);
-      const pod = pods.pop() ?? refuse(line, 'a response without a Pod');
+      const match = RESPONSE_PATTERN.exec(part) ?? throwParseError(line, `"${part}" is not a Pod, volume or response`);
+      const pod = pods.pop() ?? throwParseError(line, 'a response without a Pod');
       pods.push({
         ...pod,
         etcd: known(
-          answer({
-            clusterId: said[1] ?? '',
-            memberId: said[2] ?? '',
-            revision: BigInt(said[3] ?? '0'),
-            leaderId: said[4],
-            isLearner: said[5] !== undefined,
+          buildEtcdStatus({
+            clusterId: match[1] ?? '',
+            memberId: match[2] ?? '',
+            revision: BigInt(match[3] ?? '0'),
+            leaderId: match[4],
+            isLearner: match[5] !== undefined,
           }),
         ),
       });
     }
   }
-  const incarnation = words.get('inc');
-  const reason = words.get('reason');
+  const incarnation = fields.get('inc');
+  const reason = fields.get('reason');
   const status: EtcdMemberStatus = {
-    ...(words.has('phase') ? { phase: words.get('phase') as NonNullable<EtcdMemberStatus['phase']> } : {}),
+    ...(fields.has('phase') ? { phase: fields.get('phase') as NonNullable<EtcdMemberStatus['phase']> } : {}),
     ...present({ incarnation }),
-    ...(words.has('id') ? { memberID: words.get('id') ?? '' } : {}),
-    ...(words.has('cluster') ? { clusterID: words.get('cluster') ?? '' } : {}),
+    ...(fields.has('id') ? { memberID: fields.get('id') ?? '' } : {}),
+    ...(fields.has('cluster') ? { clusterID: fields.get('cluster') ?? '' } : {}),
     ...(reason === undefined
       ? {}
       : {
@@ -363,7 +369,7 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
               status: 'False' as const,
               reason,
               message: reason,
-              lastTransitionTime: new Date(START - Number(words.get('since') ?? 0) * 1_000).toISOString(),
+              lastTransitionTime: new Date(START - Number(fields.get('since') ?? 0) * 1_000).toISOString(),
             },
           ],
         }),
@@ -373,14 +379,14 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
     ordinal,
     uid: `member-${ordinal}`,
     generation: 1,
-    deleting: words.has('deleting'),
-    composed: !words.has('dropped'),
+    deleting: fields.has('deleting'),
+    composed: !fields.has('dropped'),
     controllerUID: CLUSTER_UID,
-    finalized: !words.has('unfinalized'),
-    firstClusterUID: words.get('claim') ?? (words.has('unfinalized') ? undefined : CLUSTER_UID),
-    retry: words.has('retry'),
-    askedToLead: words.has('lead'),
-    claimedPod: words.has('begun') ? incarnationName(name, words.get('begun') ?? '') : undefined,
+    finalized: !fields.has('unfinalized'),
+    firstClusterUID: fields.get('claim') ?? (fields.has('unfinalized') ? undefined : CLUSTER_UID),
+    retry: fields.has('retry'),
+    leadRequested: fields.has('lead'),
+    claimedPod: fields.has('begun') ? incarnationName(name, fields.get('begun') ?? '') : undefined,
     spec: memberSpec(shape),
     status,
     templateHash: templateHash(shape),
@@ -391,11 +397,11 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
 };
 
 /** Parses an entry of etcd's member list, such as `0-aaaaa=a1/learner/unstarted`. */
-const observedEntry = (word: string): EtcdMember => {
+const parseListEntry = (word: string): EtcdMember => {
   const [left = '', right = ''] = word.split('=');
   const [id = '', ...flags] = right.split('/');
   const [ordinal = '', token = ''] = left.split('-');
-  return listed(
+  return buildListedMember(
     memberName(CLUSTER, Number(ordinal)),
     token,
     id,
@@ -404,10 +410,10 @@ const observedEntry = (word: string): EtcdMember => {
   );
 };
 
-const observedDefrag = (name: string, words: ReadonlyMap<string, string>): ObservedDefrag => {
+const parseDefrag = (name: string, fields: ReadonlyMap<string, string>): ObservedDefrag => {
   const membersOf = (word: string, outcome: EtcdDefragMember): EtcdDefragMember[] =>
-    (words.get(word)?.split(',') ?? []).map((of) => ({ ...outcome, name: of }));
-  const [target = '', size = ''] = words.get('work')?.split('/') ?? [];
+    (fields.get(word)?.split(',') ?? []).map((of) => ({ ...outcome, name: of }));
+  const [target = '', size = ''] = fields.get('work')?.split('/') ?? [];
   const members: EtcdDefragMember[] = [
     ...membersOf('done', { name: '', outcome: 'Defragmented' }),
     ...(target === ''
@@ -416,17 +422,17 @@ const observedDefrag = (name: string, words: ReadonlyMap<string, string>): Obser
     ...membersOf('left', { name: '', outcome: 'Pending' }),
   ];
   const rule = present({
-    all: words.has('all') ? true : undefined,
-    freeSpaceAbove: words.get('free'),
-    quotaUsageAbove: words.get('quota'),
-    minReclaim: words.get('reclaim'),
+    all: fields.has('all') ? true : undefined,
+    freeSpaceAbove: fields.get('free'),
+    quotaUsageAbove: fields.get('quota'),
+    minReclaim: fields.get('reclaim'),
   });
   return {
     name,
     uid: `defrag-${name}`,
     resourceVersion: '1',
     generation: 1,
-    createdAt: START - Number(words.get('ago') ?? 0) * 1_000,
+    createdAt: START - Number(fields.get('ago') ?? 0) * 1_000,
     rule,
     status: members.length === 0 ? {} : { phase: 'Running', startedAt: new Date(START).toISOString(), members },
   };
@@ -434,12 +440,12 @@ const observedDefrag = (name: string, words: ReadonlyMap<string, string>): Obser
 
 /** Parses the notation described at the top of this file into the planner's input. */
 export const parseObserved = (notation: string): Observed => {
-  let shape = SHAPE;
+  let shape = DEFAULT_SHAPE;
   let replicas = 3;
   let status: EtcdQuorumStatus = {};
   let quorumExists = true;
   let quorumOwner: string | undefined = CLUSTER_UID;
-  let simulation: Observed = {
+  let parsed: Observed = {
     namespace: NAMESPACE,
     cluster: CLUSTER,
     now: START,
@@ -455,7 +461,7 @@ export const parseObserved = (notation: string): Observed => {
   const alarms: string[] = [];
   for (const raw of notation.split('\n')) {
     const line = raw.trim();
-    const words = wordsOf(line);
+    const fields = parseFields(line);
     const rest = line.split(/\s+/).slice(1);
     switch (rest.length === 0 && line === '' ? '' : line.split(/\s+/)[0]) {
       case '':
@@ -472,11 +478,11 @@ export const parseObserved = (notation: string): Observed => {
       case 'shape':
         shape = {
           ...shape,
-          ...(words.has('memory') ? { medium: 'Memory' as const } : {}),
-          ...(words.has('retain') ? { retention: 'Retain' as const } : {}),
-          ...(words.has('version') ? { version: words.get('version') ?? '' } : {}),
-          ...(words.has('template') ? { template: words.get('template') ?? '' } : {}),
-          ...(words.has('retention') ? { options: { autoCompactionRetention: words.get('retention') ?? '' } } : {}),
+          ...(fields.has('memory') ? { medium: 'Memory' as const } : {}),
+          ...(fields.has('retain') ? { retention: 'Retain' as const } : {}),
+          ...(fields.has('version') ? { version: fields.get('version') ?? '' } : {}),
+          ...(fields.has('template') ? { template: fields.get('template') ?? '' } : {}),
+          ...(fields.has('retention') ? { options: { autoCompactionRetention: fields.get('retention') ?? '' } } : {}),
         };
         break;
       case 'attempt':
@@ -493,7 +499,7 @@ export const parseObserved = (notation: string): Observed => {
                 const [ordinal = '', incarnation = ''] = word.split('-');
                 return { name: memberName(CLUSTER, Number(ordinal)), incarnation };
               }),
-            ...(words.has('abandoned') ? { abandoned: words.get('abandoned') ?? '' } : {}),
+            ...(fields.has('abandoned') ? { abandoned: fields.get('abandoned') ?? '' } : {}),
           },
         };
         break;
@@ -509,9 +515,9 @@ export const parseObserved = (notation: string): Observed => {
             target: rest[1] ?? '',
             step: 'begun',
             since: new Date(START).toISOString(),
-            ...(words.has('id') ? { memberID: words.get('id') ?? '' } : {}),
-            ...(words.has('inc') ? { incarnation: words.get('inc') ?? '' } : {}),
-            ...(words.has('cause') ? { cause: words.get('cause') ?? '' } : {}),
+            ...(fields.has('id') ? { memberID: fields.get('id') ?? '' } : {}),
+            ...(fields.has('inc') ? { incarnation: fields.get('inc') ?? '' } : {}),
+            ...(fields.has('cause') ? { cause: fields.get('cause') ?? '' } : {}),
           },
         };
         break;
@@ -526,59 +532,59 @@ export const parseObserved = (notation: string): Observed => {
             {
               member: rest[0] ?? '',
               cause: rest[1] ?? '',
-              count: Number(words.get('count') ?? 1),
-              lastTime: new Date(START - Number(words.get('ago') ?? 0) * 1_000).toISOString(),
+              count: Number(fields.get('count') ?? 1),
+              lastTime: new Date(START - Number(fields.get('ago') ?? 0) * 1_000).toISOString(),
             },
           ],
         };
         break;
       case 'record':
-        if (words.has('missing')) quorumExists = false;
-        if (words.has('of')) status = { ...status, clusterUID: words.get('of') ?? '' };
-        if (words.has('orphaned')) quorumOwner = undefined;
-        if (words.has('owner')) quorumOwner = words.get('owner');
+        if (fields.has('missing')) quorumExists = false;
+        if (fields.has('of')) status = { ...status, clusterUID: fields.get('of') ?? '' };
+        if (fields.has('orphaned')) quorumOwner = undefined;
+        if (fields.has('owner')) quorumOwner = fields.get('owner');
         break;
       case 'namespace':
-        simulation = {
-          ...simulation,
-          namespaceTerminating: words.has('unknown')
+        parsed = {
+          ...parsed,
+          namespaceTerminating: fields.has('unknown')
             ? unknown('the API server timed out')
-            : known(words.has('terminating')),
+            : known(fields.has('terminating')),
         };
         break;
       case 'claim':
-        simulation = {
-          ...simulation,
-          etcdCluster: words.has('unknown')
+        parsed = {
+          ...parsed,
+          etcdCluster: fields.has('unknown')
             ? unknown('the API server timed out')
-            : words.has('gone')
+            : fields.has('gone')
               ? known({ exists: false })
               : known({
                   exists: true,
-                  uid: words.get('uid') ?? CLUSTER_UID,
-                  deleting: words.has('deleting'),
-                  clusterID: words.get('cluster'),
+                  uid: fields.get('uid') ?? CLUSTER_UID,
+                  deleting: fields.has('deleting'),
+                  clusterID: fields.get('cluster'),
                 }),
         };
         break;
       case 'list':
-        simulation = {
-          ...simulation,
-          membership: words.has('unknown')
+        parsed = {
+          ...parsed,
+          membership: fields.has('unknown')
             ? unknown('no quorum')
             : known({
-                clusterId: words.get('of') ?? status.clusterID ?? '',
-                members: rest.filter((word) => /^\d+-/.test(word)).map(observedEntry),
+                clusterId: fields.get('of') ?? status.clusterID ?? '',
+                members: rest.filter((word) => /^\d+-/.test(word)).map(parseListEntry),
               }),
         };
         break;
       case 'budget':
-        simulation = {
-          ...simulation,
+        parsed = {
+          ...parsed,
           budget: {
             uid: 'budget-1',
-            deleting: words.has('deleting'),
-            controllerUID: words.get('owner') ?? CLUSTER_UID,
+            deleting: fields.has('deleting'),
+            controllerUID: fields.get('owner') ?? CLUSTER_UID,
             minAvailable: Number(rest[0]),
             alwaysEvictUnhealthy: shape.medium === '',
             metadata: undefined,
@@ -586,20 +592,20 @@ export const parseObserved = (notation: string): Observed => {
         };
         break;
       case 'defrag':
-        simulation = { ...simulation, defrags: [...(simulation.defrags ?? []), observedDefrag(rest[0] ?? '', words)] };
+        parsed = { ...parsed, defrags: [...(parsed.defrags ?? []), parseDefrag(rest[0] ?? '', fields)] };
         break;
       case 'snapshotting':
-        simulation = { ...simulation, snapshotting: rest[0] };
+        parsed = { ...parsed, snapshotting: rest[0] };
         break;
       case 'slot':
         slots.push(line);
         break;
       default:
-        refuse(line, 'unknown keyword');
+        throwParseError(line, 'unknown keyword');
     }
   }
   return withConfigs({
-    ...simulation,
+    ...parsed,
     quorum: quorumExists
       ? {
           uid: 'quorum-1',
@@ -610,7 +616,7 @@ export const parseObserved = (notation: string): Observed => {
             replicas,
             version: shape.version,
             medium: shape.medium,
-            ...(simulation.budget === undefined
+            ...(parsed.budget === undefined
               ? {}
               : { resourceRefs: [{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: CLUSTER }] }),
           },
@@ -618,7 +624,7 @@ export const parseObserved = (notation: string): Observed => {
         }
       : undefined,
     members: withAlarms(
-      slots.map((line) => observedSlot(line, shape)),
+      slots.map((line) => parseSlot(line, shape)),
       alarms,
     ),
   });

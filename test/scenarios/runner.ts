@@ -13,11 +13,11 @@
  * The commands in a file run in order against one simulated cluster, which `begin` resets. The exception is `see`,
  * whose input describes a cluster (see notation.ts) and whose result is the planner's decision and the reported status.
  */
-import { ordinalOf, peerURL } from '../../api/names.ts';
+import { parseOrdinal, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { ObservedForeign } from '../../runtime/core/cluster/observed.ts';
 import type { Retention, Step } from '../../runtime/core/cluster/steps.ts';
-import { brokenInvariant } from '../../runtime/core/invariants.ts';
+import { findViolation } from '../../runtime/core/invariants.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { memberReport, memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
@@ -29,15 +29,15 @@ import {
   deleteEtcdCluster,
   diskOf,
   emptySimulation,
-  endOnVolume,
-  foreignDisk,
+  injectForeignDisk,
   observe,
-  pass,
   podOf,
+  reconcile,
   restartContainer,
   run,
   type Simulation,
   startOldCluster,
+  stopContainerOnVolume,
   storeSnapshot,
   turn,
   turnCollector,
@@ -47,11 +47,11 @@ import {
   volumeOf,
 } from './simulate.ts';
 
-export type Chapter = { readonly before: string; readonly directive: string; readonly expected: string };
+export type ScenarioEntry = { readonly before: string; readonly directive: string; readonly expected: string };
 
 /** Comments and blank lines are attached to the following command so that they survive when the file is rewritten. */
-const chaptersOf = (text: string): { readonly chapters: readonly Chapter[]; readonly after: string } => {
-  const chapters: Chapter[] = [];
+const parseEntries = (text: string): { readonly entries: readonly ScenarioEntry[]; readonly after: string } => {
+  const chapters: ScenarioEntry[] = [];
   let before = '';
   let directive: string[] = [];
   let output: string[] | undefined;
@@ -73,12 +73,12 @@ const chaptersOf = (text: string): { readonly chapters: readonly Chapter[]; read
     else directive.push(line);
   }
   close();
-  return { chapters, after: before.replace(/^\n/, '') };
+  return { entries: chapters, after: before.replace(/^\n/, '') };
 };
 
-const names = (things: readonly { readonly name: string }[]): string => things.map(({ name }) => name).join(' ');
+const names = (objects: readonly { readonly name: string }[]): string => objects.map(({ name }) => name).join(' ');
 
-const keptFor = (retain: Retention | undefined): string =>
+const describeRetention = (retain: Retention | undefined): string =>
   retain === undefined
     ? ''
     : retain.until === undefined
@@ -86,7 +86,7 @@ const keptFor = (retain: Retention | undefined): string =>
       : ` (retained until ${new Date(retain.until).toISOString().slice(0, 16)})`;
 
 /** Describes a step in one line, omitting details that only matter for executing it. */
-export const told = (step: Step): string => {
+export const describeStep = (step: Step): string => {
   switch (step.do) {
     case 'Wait':
     case 'AskHuman':
@@ -98,7 +98,7 @@ export const told = (step: Step): string => {
     case 'AbandonAttempt':
       return `AbandonAttempt: ${step.why}`;
     case 'BringUp':
-      return `BringUp ${step.places.map(({ member, incarnation, initialState, makeVolume }) => `${member.name}-${incarnation}(${initialState}${makeVolume ? ', with a volume' : ''})`).join(' ')}: ${step.why}`;
+      return `BringUp ${step.places.map(({ member, incarnation, initialState, createVolume }) => `${member.name}-${incarnation}(${initialState}${createVolume ? ', with a volume' : ''})`).join(' ')}: ${step.why}`;
     case 'RecordClusterID':
       return `RecordClusterID ${step.clusterID}`;
     case 'BeginTakeover':
@@ -157,7 +157,7 @@ export const told = (step: Step): string => {
         `EndOperation ${step.kind} ${step.target}: ${step.outcome}`,
         ...step.pods.map(({ name }) => `delete Pod ${name}`),
         ...step.volumes.map(({ name }) => `delete volume ${name}`),
-        ...(step.next === undefined ? [] : [told(step.next)]),
+        ...(step.next === undefined ? [] : [describeStep(step.next)]),
       ].join('; ');
     case 'WriteMetadata':
       return `WriteMetadata ${step.pods
@@ -238,7 +238,7 @@ export const told = (step: Step): string => {
       return [
         `Teardown, ${step.why}:`,
         ...step.pods.map(({ name }) => `Pod ${name}`),
-        ...step.volumes.map(({ name, retain }) => `volume ${name}${keptFor(retain)}`),
+        ...step.volumes.map(({ name, retain }) => `volume ${name}${describeRetention(retain)}`),
         ...(step.budget === undefined ? [] : ['budget']),
         ...step.release.map(({ name }) => `release ${name}`),
       ].join(' ');
@@ -247,20 +247,21 @@ export const told = (step: Step): string => {
   }
 };
 
-export const line = (decision: Decision, fault: Cause | undefined): string =>
-  `${decision.rule}: ${told(decision.step)}${fault === undefined ? '' : ` -> ${fault.reason}: ${fault.message}`}`;
+export const line = (decision: Decision, stepError: Cause | undefined): string =>
+  `${decision.rule}: ${describeStep(decision.step)}${stepError === undefined ? '' : ` -> ${stepError.reason}: ${stepError.message}`}`;
 
-const conditionsOf = (conditions: readonly { type: string; status: string; reason: string }[] | undefined): string =>
-  (conditions ?? []).map(({ type, status, reason }) => `${type}=${status}(${reason})`).join(' ');
+const formatConditions = (
+  conditions: readonly { type: string; status: string; reason: string }[] | undefined,
+): string => (conditions ?? []).map(({ type, status, reason }) => `${type}=${status}(${reason})`).join(' ');
 
 /**
  * Runs the planner on the described cluster and formats the rule, the step, any invariant violation and the resulting
  * status.
  */
-const answerTo = (notation: string): string => {
+const planFromNotation = (notation: string): string => {
   const decision = plan(parseObserved(notation));
   const { clusterState } = decision;
-  const violation = brokenInvariant(clusterState, decision.step);
+  const violation = findViolation(clusterState, decision.step);
   const quorum = quorumStatus(decision)?.status ?? clusterState.quorum?.status;
   return [
     decision.sketch,
@@ -268,7 +269,7 @@ const answerTo = (notation: string): string => {
     ...(violation === undefined ? [] : [`veto: ${violation}`]),
     ...(clusterState.quorum === undefined
       ? []
-      : [`quorum ${quorum?.phase} ${quorum?.members} ${conditionsOf(quorum?.conditions)}`]),
+      : [`quorum ${quorum?.phase} ${quorum?.members} ${formatConditions(quorum?.conditions)}`]),
     ...clusterState.slots.map((slot) => {
       const { phase, reason, message } = memberReport(clusterState, slot);
       return `${slot.member.name} ${phase} ${reason}: ${message}${memberStatus(clusterState, slot) === undefined ? ' (no status write)' : ''}`;
@@ -277,30 +278,30 @@ const answerTo = (notation: string): string => {
 };
 
 /** Summarizes the simulated cluster in a few lines. */
-const show = (w: Simulation): string => {
-  const quorum = w.quorum?.status;
+const show = (sim: Simulation): string => {
+  const quorum = sim.quorum?.status;
   return [
-    plan(observe(w)).sketch,
-    w.quorum === undefined
+    plan(observe(sim)).sketch,
+    sim.quorum === undefined
       ? 'no EtcdQuorum'
       : `quorum ${quorum?.phase ?? 'without status'} ${quorum?.members ?? ''} voters=${quorum?.voters?.join(',') ?? '?'} leader=${quorum?.leader ?? '?'}`,
     ...(quorum?.conditions ?? []).map(
       ({ type, status, reason, message }) => `  ${type}=${status} ${reason}: ${message}`,
     ),
-    ...w.members.map(({ name, status, deleting }) => {
+    ...sim.members.map(({ name, status, deleting }) => {
       const ready = status.conditions?.find(({ type }) => type === 'Ready');
       return `${name}${deleting ? ' (deleting)' : ''} ${status.phase ?? '-'} ${ready?.status ?? ''} ${ready?.reason ?? ''}: ${ready?.message ?? ''}`;
     }),
-    ...w.pods.map((pod) => {
-      const disk = diskOf(w, pod);
+    ...sim.pods.map((pod) => {
+      const disk = diskOf(sim, pod);
       return `pod ${pod.name}${pod.deleting ? ' (deleting)' : ''} ${pod.container.running ? 'running' : 'not running'}${disk === undefined ? '' : ` as ${disk.clusterID}/${disk.memberID}`}${pod.voterRole ? ', open to clients' : ''}`;
     }),
-    ...w.volumes.map(
+    ...sim.volumes.map(
       (volume) =>
         `volume ${volume.name}${volume.deleting ? ' (deleting)' : ''}${volume.disk === undefined ? ' empty' : ''}`,
     ),
-    ...w.retained.map((volume) => `retained volume ${volume.name}`),
-    ...(w.budget === undefined ? [] : [`budget ${w.budget.minAvailable}`]),
+    ...sim.retained.map((volume) => `retained volume ${volume.name}`),
+    ...(sim.budget === undefined ? [] : [`budget ${sim.budget.minAvailable}`]),
     ...(quorum?.survivors ?? []).map(
       ({ member, revision, source }) => `survivor ${member} at ${revision} by ${source}`,
     ),
@@ -315,19 +316,19 @@ const show = (w: Simulation): string => {
   ].join('\n');
 };
 
-const shapeOf = (words: ReadonlyMap<string, string>): Partial<Shape> => ({
-  ...(words.has('memory') ? { medium: 'Memory' } : {}),
-  ...(words.has('volumes') ? { medium: '' } : {}),
-  ...(words.has('retain') ? { retention: 'Retain' } : {}),
-  ...(words.has('retainFor') ? { retainFor: words.get('retainFor') ?? '' } : {}),
-  ...(words.has('version') ? { version: words.get('version') ?? '' } : {}),
-  ...(words.has('template') ? { template: words.get('template') ?? '' } : {}),
-  ...(words.has('label') ? { label: words.get('label') ?? '' } : {}),
-  ...(words.has('snapshotCount') ? { options: { snapshotCount: Number(words.get('snapshotCount')) } } : {}),
+const parseShape = (fields: ReadonlyMap<string, string>): Partial<Shape> => ({
+  ...(fields.has('memory') ? { medium: 'Memory' } : {}),
+  ...(fields.has('volumes') ? { medium: '' } : {}),
+  ...(fields.has('retain') ? { retention: 'Retain' } : {}),
+  ...(fields.has('retainFor') ? { retainFor: fields.get('retainFor') ?? '' } : {}),
+  ...(fields.has('version') ? { version: fields.get('version') ?? '' } : {}),
+  ...(fields.has('template') ? { template: fields.get('template') ?? '' } : {}),
+  ...(fields.has('label') ? { label: fields.get('label') ?? '' } : {}),
+  ...(fields.has('snapshotCount') ? { options: { snapshotCount: Number(fields.get('snapshotCount')) } } : {}),
 });
 
 /** Objects named the way cozystack/etcd-operator names them. */
-const madeByAnother: ObservedForeign[] = ['bq7zk', 'x7k2p'].flatMap((token) => {
+const FOREIGN_OBJECTS: ObservedForeign[] = ['bq7zk', 'x7k2p'].flatMap((token) => {
   const common = { slot: undefined };
   return [
     { kind: 'Pod', name: `${CLUSTER}-${token}`, serving: true, ...common },
@@ -336,17 +337,17 @@ const madeByAnother: ObservedForeign[] = ['bq7zk', 'x7k2p'].flatMap((token) => {
 });
 
 /** Objects that this operator created and whose EtcdMember is gone. */
-const leftIn = (slot: string): ObservedForeign[] =>
+const leftoverObjects = (slot: string): ObservedForeign[] =>
   (['Pod', 'volume'] as const).map((kind) => ({ kind, name: `${slot}-aaaaa`, slot, serving: true }));
 
 const MAX_RUN_STEPS = 400;
 
 /** Runs one command against the simulated cluster and returns its output. */
-export const play = (w: Simulation, directive: string): string => {
+export const runCommand = (sim: Simulation, directive: string): string => {
   const [head = '', ...input] = directive.split('\n');
   const parts = head.match(/(?:[^\s"]|"[^"]*")+/g) ?? [];
   const [command, first = '', second = ''] = parts.map((part) => part.replaceAll('"', ''));
-  const words = new Map(
+  const fields = new Map(
     parts.slice(1).map((part): [string, string] => {
       const at = part.indexOf('=');
       return at < 0 ? [part, ''] : [part.slice(0, at), part.slice(at + 1).replaceAll('"', '')];
@@ -355,48 +356,48 @@ export const play = (w: Simulation, directive: string): string => {
   const member = first;
   switch (command) {
     case 'begin':
-      Object.assign(w, emptySimulation());
+      Object.assign(sim, emptySimulation());
       return 'ok';
     case 'see':
-      return answerTo(input.join('\n'));
+      return planFromNotation(input.join('\n'));
     case 'claim': {
-      const edited = w.etcdCluster !== undefined;
-      applyCluster(w, Number(words.get('replicas') ?? w.etcdCluster?.replicas ?? 3), shapeOf(words));
+      const edited = sim.etcdCluster !== undefined;
+      applyCluster(sim, Number(fields.get('replicas') ?? sim.etcdCluster?.replicas ?? 3), parseShape(fields));
       // Crossplane applies an edit immediately, because the scenarios do not test its latency.
-      if (edited) turnCrossplane(w);
+      if (edited) turnCrossplane(sim);
       return 'ok';
     }
     case 'pass': {
       if (first === 'late') {
-        const { decision, fault } = pass(w, undefined, w.view);
-        return line(decision, fault);
+        const { decision, stepError } = reconcile(sim, undefined, sim.view);
+        return line(decision, stepError);
       }
       const lines: string[] = [];
       for (let i = 0; i < Number(first || 1); i += 1) {
-        const { decision, fault } = pass(w);
-        lines.push(line(decision, fault));
+        const { decision, stepError } = reconcile(sim);
+        lines.push(line(decision, stepError));
       }
       return lines.join('\n');
     }
     case 'die': {
-      const { decision, died } = pass(w, Number(words.get('after')));
+      const { decision, crashed: died } = reconcile(sim, Number(fields.get('after')));
       return `${line(decision, undefined)}${died ? ' (the controller crashes)' : ''}`;
     }
     case 'remember':
-      w.view = structuredClone(observe(w));
+      sim.view = structuredClone(observe(sim));
       // A later `pass late` acts on this stale state, as a second controller process would.
-      w.slow = true;
+      sim.slow = true;
       return 'ok';
     case 'forget':
-      w.view = undefined;
+      sim.view = undefined;
       return 'ok';
     case 'run': {
       const lines: string[] = [];
-      const last = run(w, {
+      const last = run(sim, {
         passes: MAX_RUN_STEPS,
-        until: (step) => step.do === words.get('until'),
-        each: ({ rule, step, fault }) => {
-          const text = `${rule}: ${told(step)}${fault === undefined ? '' : ` -> ${fault.reason}: ${fault.message}`}`;
+        until: (step) => step.do === fields.get('until'),
+        each: ({ rule, step, stepError }) => {
+          const text = `${rule}: ${describeStep(step)}${stepError === undefined ? '' : ` -> ${stepError.reason}: ${stepError.message}`}`;
           if (text !== lines.at(-1)) lines.push(text);
         },
       });
@@ -410,64 +411,64 @@ export const play = (w: Simulation, directive: string): string => {
         etcd: turnEtcd,
       };
       const move = moves[first];
-      if (move !== undefined) move(w);
-      else turn(w, first === '' ? undefined : Number(first));
+      if (move !== undefined) move(sim);
+      else turn(sim, first === '' ? undefined : Number(first));
       return 'ok';
     }
     case 'show':
-      return show(w);
+      return show(sim);
     case 'delete':
-      return destroy(w, first, second);
+      return deleteObject(sim, first, second);
     case 'restart':
-      restartContainer(w, member);
+      restartContainer(sim, member);
       return 'ok';
     case 'wipe': {
-      const volume = volumeOf(w, member);
+      const volume = volumeOf(sim, member);
       if (volume !== undefined) volume.disk = undefined;
-      if (words.has('ended')) endOnVolume(w, member);
+      if (fields.has('ended')) stopContainerOnVolume(sim, member);
       return 'ok';
     }
     case 'foreign':
-      if (words.has('ended')) endOnVolume(w, member);
-      foreignDisk(w, member);
+      if (fields.has('ended')) stopContainerOnVolume(sim, member);
+      injectForeignDisk(sim, member);
       return 'ok';
     case 'older': {
-      const disk = volumeOf(w, member)?.disk;
-      if (disk !== undefined) disk.revision -= BigInt(words.get('by') ?? '1');
+      const disk = volumeOf(sim, member)?.disk;
+      if (disk !== undefined) disk.revision -= BigInt(fields.get('by') ?? '1');
       return 'ok';
     }
     case 'fail': {
-      const pod = podOf(w, member);
-      restartContainer(w, member);
+      const pod = podOf(sim, member);
+      restartContainer(sim, member);
       if (pod !== undefined) pod.phase = 'Failed';
       return 'ok';
     }
     case 'lose': {
-      const pod = podOf(w, member);
-      if (pod !== undefined) Object.assign(pod, { lost: true, ready: false, deleting: words.has('evicted') });
+      const pod = podOf(sim, member);
+      if (pod !== undefined) Object.assign(pod, { lost: true, ready: false, deleting: fields.has('evicted') });
       return 'ok';
     }
     case 'gone':
-      w.pods = w.pods.filter((pod) => pod.member !== member);
+      sim.pods = sim.pods.filter((pod) => pod.member !== member);
       return 'ok';
     case 'cut':
     case 'lag': {
-      const pod = podOf(w, member);
-      if (pod !== undefined) pod[command === 'cut' ? 'cut' : 'lagging'] = !words.has('off');
+      const pod = podOf(sim, member);
+      if (pod !== undefined) pod[command === 'cut' ? 'cut' : 'lagging'] = !fields.has('off');
       return 'ok';
     }
     case 'recover':
-      for (const pod of w.pods) if (pod.member === member) pod.lost = false;
+      for (const pod of sim.pods) if (pod.member === member) pod.lost = false;
       return 'ok';
     case 'retry': {
-      const slot = w.members.find(({ name }) => name === member);
+      const slot = sim.members.find(({ name }) => name === member);
       if (slot !== undefined) slot.retry = true;
       return 'ok';
     }
     case 'etcdctl': {
-      const [etcd] = w.etcd;
+      const [etcd] = sim.etcd;
       if (etcd === undefined) return 'no etcd';
-      if (first === 'answers') w.answering = second;
+      if (first === 'answers') sim.respondingName = second;
       if (first === 'remove')
         etcd.members = etcd.members.filter(({ name }) => name !== second && !name.startsWith(`${second}-`));
       if (first === 'add') {
@@ -475,143 +476,151 @@ export const play = (w: Simulation, directive: string): string => {
           ...etcd.members,
           {
             id: 'dead',
-            name: words.has('started') ? (second ?? '') : '',
+            name: fields.has('started') ? (second ?? '') : '',
             peerURLs: [
-              ordinalOf(CLUSTER, second?.slice(0, -6) ?? '') === undefined
+              parseOrdinal(CLUSTER, second?.slice(0, -6) ?? '') === undefined
                 ? 'http://elsewhere:2380'
                 : peerURL(CLUSTER, NAMESPACE, second ?? ''),
             ],
             clientURLs: [],
-            isLearner: words.has('learner'),
+            isLearner: fields.has('learner'),
           },
         ];
       }
       return 'ok';
     }
     case 'trouble': {
-      const said = words.has('off') ? undefined : second;
-      if (first === 'refused') w.refusing = said;
-      else if (first === 'unschedulable') w.unschedulable = said;
-      else if (first === 'unprovisioned') w.unprovisioned = said;
-      else if (first === 'image') w.imageTrouble = said;
+      const message = fields.has('off') ? undefined : second;
+      if (first === 'refused') sim.podRejection = message;
+      else if (first === 'unschedulable') sim.unschedulable = message;
+      else if (first === 'unprovisioned') sim.unprovisioned = message;
+      else if (first === 'image') sim.imagePullError = message;
       else throw new Error(`scenario: unknown kind of trouble "${first}"`);
       return 'ok';
     }
     case 'blind':
-      w.blind = { etcdCluster: words.has('claim'), namespace: words.has('namespace'), etcd: words.has('etcd') };
+      sim.unreadable = {
+        etcdCluster: fields.has('claim'),
+        namespace: fields.has('namespace'),
+        etcd: fields.has('etcd'),
+      };
       return 'ok';
     case 'consent': {
-      if (w.etcdCluster === undefined) return 'no EtcdCluster';
-      const clusterID = words.get('cluster') ?? w.quorum?.status.clusterID ?? '';
+      if (sim.etcdCluster === undefined) return 'no EtcdCluster';
+      const clusterID = fields.get('cluster') ?? sim.quorum?.status.clusterID ?? '';
       const named = first === 'snapshot' ? { snapshot: second } : { survivor: first };
-      w.etcdCluster.recovery = first === 'off' ? undefined : { ...named, clusterID, acceptDataLoss: true };
-      turnCrossplane(w);
+      sim.etcdCluster.recovery = first === 'off' ? undefined : { ...named, clusterID, acceptDataLoss: true };
+      turnCrossplane(sim);
       return 'ok';
     }
     case 'others':
-      w.foreign = words.has('off') ? [] : words.has('slot') ? leftIn(words.get('slot') ?? '') : madeByAnother;
-      if (w.etcdCluster !== undefined && words.has('known')) w.etcdCluster.clusterID = words.get('known');
+      sim.foreign = fields.has('off')
+        ? []
+        : fields.has('slot')
+          ? leftoverObjects(fields.get('slot') ?? '')
+          : FOREIGN_OBJECTS;
+      if (sim.etcdCluster !== undefined && fields.has('known')) sim.etcdCluster.clusterID = fields.get('known');
       return 'ok';
     case 'old':
       if (first === 'stops' || first === 'starts') {
-        const meant = second === '' ? w.old : [second];
-        for (const pod of w.pods) if (meant.includes(pod.name)) pod.lost = first === 'stops';
-      } else if (first === 'deleted') w.pods = w.pods.filter(({ name }) => !w.old.includes(name));
-      else startOldCluster(w, Number(first), words.get('version') ?? '3.6.16');
+        const targets = second === '' ? sim.old : [second];
+        for (const pod of sim.pods) if (targets.includes(pod.name)) pod.lost = first === 'stops';
+      } else if (first === 'deleted') sim.pods = sim.pods.filter(({ name }) => !sim.old.includes(name));
+      else startOldCluster(sim, Number(first), fields.get('version') ?? '3.6.16');
       return 'ok';
     case 'takeover': {
-      if (w.etcdCluster === undefined) return 'no EtcdCluster';
-      const clusterID = words.get('consent') || (words.has('consent') ? w.etcd[0]?.id : undefined);
-      w.etcdCluster.takeover = words.has('off')
+      if (sim.etcdCluster === undefined) return 'no EtcdCluster';
+      const clusterID = fields.get('consent') || (fields.has('consent') ? sim.etcd[0]?.id : undefined);
+      sim.etcdCluster.takeover = fields.has('off')
         ? undefined
         : {
             service: 'mydb',
             ...present({
               clusterID,
-              keepOldMembers: words.has('keep') ? true : undefined,
-              snapshotFirst: words.has('backup') ? true : undefined,
+              keepOldMembers: fields.has('keep') ? true : undefined,
+              snapshotFirst: fields.has('backup') ? true : undefined,
             }),
           };
-      turnCrossplane(w);
+      turnCrossplane(sim);
       return 'ok';
     }
     case 'first-snapshot':
-      w.firstSnapshot = first === 'deleted' ? undefined : { phase: first === 'fails' ? 'Failed' : 'Complete' };
+      sim.firstSnapshot = first === 'deleted' ? undefined : { phase: first === 'fails' ? 'Failed' : 'Complete' };
       return 'ok';
     case 'quiet':
-      w.quiet = !words.has('off');
+      sim.quiet = !fields.has('off');
       return 'ok';
     case 'restore':
-      w.restoring = true;
+      sim.restoring = true;
       return 'ok';
     case 'snapshot':
-      if (words.has('off')) w.stored = w.stored.filter(({ name }) => name !== first);
-      else storeSnapshot(w, first);
+      if (fields.has('off')) sim.stored = sim.stored.filter(({ name }) => name !== first);
+      else storeSnapshot(sim, first);
       return 'ok';
     case 'seeding':
-      w.seedTrouble = words.has('off') ? undefined : first;
+      sim.seedError = fields.has('off') ? undefined : first;
       return 'ok';
     case 'crossplane':
-      w.composing = first === 'on';
+      sim.composing = first === 'on';
       return 'ok';
     default:
       throw new Error(`scenario: unknown command "${command}"`);
   }
 };
 
-const destroy = (w: Simulation, what: string, which: string): string => {
-  const mark = (thing: { deleting: boolean } | undefined): string => {
+const deleteObject = (sim: Simulation, what: string, which: string): string => {
+  const markDeleted = (thing: { deleting: boolean } | undefined): string => {
     if (thing === undefined) return `no ${what} ${which}`;
     thing.deleting = true;
     return 'ok';
   };
   switch (what) {
     case 'claim':
-      deleteEtcdCluster(w, which as 'background' | 'foreground' | 'orphan' | 'swept');
+      deleteEtcdCluster(sim, which as 'background' | 'foreground' | 'orphan' | 'swept');
       return 'ok';
     case 'namespace':
-      w.namespaceTerminating = true;
+      sim.namespaceTerminating = true;
       return 'ok';
     case 'quorum':
-      w.quorum = undefined;
+      sim.quorum = undefined;
       return 'ok';
     case 'member': {
-      const member = w.members.find(({ name }) => name === which);
-      if (member?.finalized === false) w.members = w.members.filter((one) => one !== member);
-      return member?.finalized === false ? 'ok' : mark(member);
+      const member = sim.members.find(({ name }) => name === which);
+      if (member?.finalized === false) sim.members = sim.members.filter((one) => one !== member);
+      return member?.finalized === false ? 'ok' : markDeleted(member);
     }
     case 'pod':
-      return mark(podOf(w, which));
+      return markDeleted(podOf(sim, which));
     case 'pods':
-      for (const pod of w.pods) pod.deleting = true;
+      for (const pod of sim.pods) pod.deleting = true;
       return 'ok';
     case 'volume':
-      return mark(volumeOf(w, which));
+      return markDeleted(volumeOf(sim, which));
     default:
       throw new Error(`scenario: cannot delete unknown kind "${what}"`);
   }
 };
 
 /** Runs an entire scenario file. `actual` is the file's text with the current results. */
-export const playAll = (
+export const runScenarioFile = (
   text: string,
-): { readonly actual: string; readonly chapters: readonly (Chapter & { readonly actual: string })[] } => {
-  const w = emptySimulation();
-  const { chapters, after } = chaptersOf(text);
-  const played = chapters.map((chapter) => ({ ...chapter, actual: play(w, chapter.directive) }));
+): { readonly actual: string; readonly entries: readonly (ScenarioEntry & { readonly actual: string })[] } => {
+  const sim = emptySimulation();
+  const { entries: chapters, after } = parseEntries(text);
+  const played = chapters.map((chapter) => ({ ...chapter, actual: runCommand(sim, chapter.directive) }));
   const actual = played.map((chapter) => `${chapter.before}${chapter.directive}\n----\n${chapter.actual}\n`).join('');
-  return { actual: `${actual}${after}`, chapters: played };
+  return { actual: `${actual}${after}`, entries: played };
 };
 
 /** Returns the planner's decision after each command in a file, for testing code that consumes decisions. */
 export const decisionsIn = (text: string): { readonly directive: string; readonly decision: Decision }[] => {
-  const w = emptySimulation();
-  return chaptersOf(text).chapters.map(({ directive }) => {
+  const sim = emptySimulation();
+  return parseEntries(text).entries.map(({ directive }) => {
     const [command, ...input] = directive.split('\n');
-    play(w, directive);
+    runCommand(sim, directive);
     return {
       directive,
-      decision: plan(command === 'see' ? parseObserved(input.join('\n')) : structuredClone(observe(w))),
+      decision: plan(command === 'see' ? parseObserved(input.join('\n')) : structuredClone(observe(sim))),
     };
   });
 };

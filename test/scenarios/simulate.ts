@@ -4,7 +4,7 @@
  * and the leader.
  *
  * The planner and the status reporting are the production code. Steps are simulated one effect at a time so that the
- * controller can crash between any two, and {@link check} tests for forbidden states after each effect.
+ * controller can crash between any two, and {@link assertSafeState} tests for forbidden states after each effect.
  */
 
 import type {
@@ -13,15 +13,15 @@ import type {
   EtcdMemberStatus,
 } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, ordinalOf, peerURL } from '../../api/names.ts';
+import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, parseOrdinal, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import type { RetainedMember } from '../../api/retained-notes.ts';
-import { accepted } from '../../functions/composing/accepted.ts';
-import type { Cluster as FunctionClaim } from '../../functions/composing/cluster.ts';
+import type { RetainedMember } from '../../api/retained-volume.ts';
+import { acceptSpec } from '../../functions/composing/accepted.ts';
+import type { Cluster as FunctionCluster } from '../../functions/composing/cluster.ts';
+import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../../functions/composing/exchange.ts';
-import { QUORUM_KEY } from '../../functions/composing/settling.ts';
-import { memberKey, wantedOrdinals } from '../../functions/composing/slots.ts';
-import { mustReadClaim } from '../../runtime/controllers/observe/etcd-cluster.ts';
+import { desiredOrdinals, memberKey } from '../../functions/composing/slots.ts';
+import { mustReadEtcdCluster } from '../../runtime/controllers/observe/etcd-cluster.ts';
 import type { Fact } from '../../runtime/core/cluster/fact.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
@@ -42,14 +42,14 @@ import type {
   Step,
   StepOf,
 } from '../../runtime/core/cluster/steps.ts';
-import { listedIncarnation, unknownMembersIn } from '../../runtime/core/cluster/unknown-members.ts';
-import { brokenInvariant } from '../../runtime/core/invariants.ts';
-import { afterEnd, emptiedStatus, isEmptied } from '../../runtime/core/members/ending.ts';
+import { findUnknownMembers, listedIncarnation } from '../../runtime/core/cluster/unknown-members.ts';
+import { findViolation } from '../../runtime/core/invariants.ts';
+import { emptiedStatus, isEmptied, observedAfterEnd } from '../../runtime/core/members/end-operation.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
 import { volumeRecord } from '../../runtime/core/pods/member-pod.ts';
-import { isStanding } from '../../runtime/core/pods/member-predicates.ts';
-import { recoveryBegun, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
+import { hasPodOrVolume } from '../../runtime/core/pods/member-predicates.ts';
+import { buildRecoveryOperation, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
@@ -59,13 +59,13 @@ import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts'
 import { locationName } from '../../runtime/core/store/stores.ts';
 import type { EtcdMember, EtcdMembership } from '../../runtime/ports/etcd.ts';
 import {
-  answer,
   appliedMetadata,
+  buildEtcdStatus,
   CLUSTER,
+  DEFAULT_SHAPE,
   memberSpec,
   NAMESPACE,
   restartHash,
-  SHAPE,
   type Shape,
   START,
   templateHash,
@@ -196,7 +196,7 @@ export type Simulation = {
   pods: SimPod[];
   volumes: SimVolume[];
   /** Volumes provisioned ahead of their members. The simulation binds them without a placeholder Pod. */
-  early: (SimVolume & { madeWith: string | undefined })[];
+  early: (SimVolume & { createdWith: string | undefined })[];
   /** Volumes that outlived their cluster and no longer belong to a member. */
   retained: (SimVolume & { until: number | undefined; of: RetainedMember | undefined })[];
   budget:
@@ -206,12 +206,12 @@ export type Simulation = {
   /** Whether Crossplane is running. */
   composing: boolean;
   /** If set, the API server rejects Pods with this message. */
-  refusing: string | undefined;
+  podRejection: string | undefined;
   unschedulable: string | undefined;
   unprovisioned: string | undefined;
-  imageTrouble: string | undefined;
+  imagePullError: string | undefined;
   /** What the controller currently cannot read. */
-  blind: { etcdCluster: boolean; namespace: boolean; etcd: boolean };
+  unreadable: { etcdCluster: boolean; namespace: boolean; etcd: boolean };
   writes: { member: Record<string, number>; quorum: number; budget: number };
   /**
    * The highest revision observed for each volume's member. It is held in the controller's memory, and so is lost in a
@@ -228,15 +228,15 @@ export type Simulation = {
   /** IDs of the clusters that have accepted client writes under the current EtcdCluster. */
   served: string[];
   /** IDs of the clusters that the user abandoned in a recovery. */
-  givenUp: string[];
+  abandoned: string[];
   /** Whether EtcdClusters bootstrap from a snapshot. */
   restoring: boolean;
   /** Snapshots that were taken of the simulated clusters. */
   stored: { name: string; clusterID: string; revision: string; takenAt: string }[];
   /** If set, seed Pods fail with this message. */
-  seedTrouble: string | undefined;
+  seedError: string | undefined;
   /** A name at which a process responds even though no such Pod exists. */
-  answering: string | undefined;
+  respondingName: string | undefined;
   /** No clients are writing, and the Raft log is long enough that a new member receives a snapshot. */
   quiet: boolean;
   /** Pods and volumes of another operator. */
@@ -264,34 +264,34 @@ export const emptySimulation = (): Simulation => ({
   budget: undefined,
   etcd: [],
   composing: true,
-  refusing: undefined,
+  podRejection: undefined,
   unschedulable: undefined,
   unprovisioned: undefined,
-  imageTrouble: undefined,
-  blind: { etcdCluster: false, namespace: false, etcd: false },
+  imagePullError: undefined,
+  unreadable: { etcdCluster: false, namespace: false, etcd: false },
   writes: { member: {}, quorum: 0, budget: 0 },
   revisions: {},
   slow: false,
   served: [],
-  givenUp: [],
+  abandoned: [],
   restoring: false,
   stored: [],
-  seedTrouble: undefined,
-  answering: undefined,
+  seedError: undefined,
+  respondingName: undefined,
   quiet: false,
   foreign: [],
   old: [],
 });
 
-const draw = (w: Simulation, kind: string): string => {
-  w.draws += 1;
-  return `${kind}-${w.draws}`;
+const nextID = (sim: Simulation, kind: string): string => {
+  sim.draws += 1;
+  return `${kind}-${sim.draws}`;
 };
 
 /** Returns a unique five-letter token. */
-const drawToken = (w: Simulation): string => {
-  w.draws += 1;
-  let rest = w.draws;
+const nextToken = (sim: Simulation): string => {
+  sim.draws += 1;
+  let rest = sim.draws;
   let token = '';
   for (let i = 0; i < 5; i += 1) {
     token = String.fromCharCode(97 + (rest % 26)) + token;
@@ -319,22 +319,22 @@ const peersOf = (config: string): { name: string; url: string }[] =>
       return { name: peer.slice(0, at), url: peer.slice(at + 1) };
     });
 
-export const diskOf = (w: Simulation, pod: SimPod): Disk | undefined =>
-  pod.memory ? pod.disk : w.volumes.find(({ name }) => name === pod.name)?.disk;
+export const diskOf = (sim: Simulation, pod: SimPod): Disk | undefined =>
+  pod.memory ? pod.disk : sim.volumes.find(({ name }) => name === pod.name)?.disk;
 
-const setDisk = (w: Simulation, pod: SimPod, disk: Disk): void => {
+const setDisk = (sim: Simulation, pod: SimPod, disk: Disk): void => {
   if (pod.memory) pod.disk = disk;
-  const volume = w.volumes.find(({ name }) => name === pod.name);
+  const volume = sim.volumes.find(({ name }) => name === pod.name);
   if (!pod.memory && volume !== undefined) volume.disk = disk;
 };
 
-const runs = (pod: SimPod): boolean => pod.container.running && !pod.lost;
+const isRunning = (pod: SimPod): boolean => pod.container.running && !pod.lost;
 
 /** The Pods that run as members of this cluster, with their data. */
-export const runningMembers = (w: Simulation, etcd: SimEtcd): { pod: SimPod; disk: Disk }[] =>
-  w.pods.flatMap((pod) => {
-    const disk = diskOf(w, pod);
-    const isMember = runs(pod) && pod.cut !== true && pod.seed === undefined && disk?.directory === pod.name;
+export const runningMembers = (sim: Simulation, etcd: SimEtcd): { pod: SimPod; disk: Disk }[] =>
+  sim.pods.flatMap((pod) => {
+    const disk = diskOf(sim, pod);
+    const isMember = isRunning(pod) && pod.cut !== true && pod.seed === undefined && disk?.directory === pod.name;
     return isMember && disk.clusterID === etcd.id ? [{ pod, disk }] : [];
   });
 
@@ -342,19 +342,19 @@ const minorNumber = (version: string): number => Number(version.split('.')[1]);
 
 export const votersOf = (etcd: SimEtcd): EtcdMember[] => etcd.members.filter(({ isLearner }) => !isLearner);
 
-export const hasQuorum = (w: Simulation, etcd: SimEtcd): boolean => {
-  const alive = new Set(runningMembers(w, etcd).map(({ disk }) => disk.memberID));
+export const hasQuorum = (sim: Simulation, etcd: SimEtcd): boolean => {
+  const alive = new Set(runningMembers(sim, etcd).map(({ disk }) => disk.memberID));
   const voters = votersOf(etcd);
   return voters.length > 0 && voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
 /** Starts etcd in its container. Returns its exit status, or undefined if it keeps running. */
-const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
+const startEtcd = (sim: Simulation, pod: SimPod): Exit | undefined => {
   const { config } = pod;
   const peers = peersOf(config);
-  const disk = diskOf(w, pod);
+  const disk = diskOf(sim, pod);
   if (disk !== undefined && disk.directory === pod.name) {
-    const etcd = w.etcd.find(({ id }) => id === disk.clusterID);
+    const etcd = sim.etcd.find(({ id }) => id === disk.clusterID);
     pod.mute = true;
     // If it is the only voter, the cluster has no newer data than this disk.
     const [only, second] = etcd === undefined ? [] : votersOf(etcd);
@@ -365,7 +365,7 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
         message: '{"level":"fatal","msg":"invalid downgrade; server version is lower than determined cluster version"}',
       };
     }
-    const removed = etcd !== undefined && hasQuorum(w, etcd) && !etcd.members.some(({ id }) => id === disk.memberID);
+    const removed = etcd !== undefined && hasQuorum(sim, etcd) && !etcd.members.some(({ id }) => id === disk.memberID);
     return removed ? { code: 0, message: '' } : undefined;
   }
   const others = peers.filter(({ name }) => name !== pod.name);
@@ -373,7 +373,7 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
     const token = setting(config, 'initial-cluster-token');
     const clusterID = hash(`${token}|${peers.map(({ url }) => url).join()}`);
     const memberID = hash(`${token}|${pod.name}`);
-    let etcd = w.etcd.find(({ id }) => id === clusterID);
+    let etcd = sim.etcd.find(({ id }) => id === clusterID);
     if (etcd === undefined) {
       const members = peers.map(
         ({ name, url }): EtcdMember => ({
@@ -394,11 +394,11 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
         minor: 0,
         downgradeTo: undefined,
       };
-      w.etcd.push(etcd);
+      sim.etcd.push(etcd);
     } else if (etcd.served && etcd.members.some(({ id, clientURLs }) => id === memberID && clientURLs.length > 0)) {
       throw new Violation(`${pod.name}: a member that has served clients bootstraps again on an empty disk`);
     }
-    setDisk(w, pod, { directory: pod.name, clusterID, memberID, revision: 1n });
+    setDisk(sim, pod, { directory: pod.name, clusterID, memberID, revision: 1n });
     return undefined;
   }
   const last = {
@@ -407,10 +407,10 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
       '{"level":"fatal","msg":"discovery failed","error":"cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs"}',
   };
   if (others.length === 0) return last;
-  const home = w.etcd.find(
+  const home = sim.etcd.find(
     (etcd) =>
-      hasQuorum(w, etcd) &&
-      runningMembers(w, etcd).some(({ pod: peer }) => others.some(({ name }) => name === peer.name)),
+      hasQuorum(sim, etcd) &&
+      runningMembers(sim, etcd).some(({ pod: peer }) => others.some(({ name }) => name === peer.name)),
   );
   if (home === undefined) return last;
   const own = peerURL(CLUSTER, NAMESPACE, pod.name);
@@ -425,22 +425,22 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
   if (!entry.isLearner && entry.clientURLs.length > 0) {
     throw new Violation(`${pod.name}: a voter starts on an empty disk and has lost its Raft state`);
   }
-  setDisk(w, pod, { directory: pod.name, clusterID: home.id, memberID: entry.id, revision: 1n });
-  pod.awaitsEntry = w.quiet;
+  setDisk(sim, pod, { directory: pod.name, clusterID: home.id, memberID: entry.id, revision: 1n });
+  pod.awaitsEntry = sim.quiet;
   return undefined;
 };
 
 /** Appends a Raft log entry, which all running members receive. */
-const appendEntry = (w: Simulation, etcd: SimEtcd): void => {
-  for (const { pod } of runningMembers(w, etcd)) pod.awaitsEntry = false;
+const appendEntry = (sim: Simulation, etcd: SimEtcd): void => {
+  for (const { pod } of runningMembers(sim, etcd)) pod.awaitsEntry = false;
 };
 
 /** Simulates elections, replication, readiness and client writes. */
-export const turnEtcd = (w: Simulation): void => {
-  for (const etcd of w.etcd) {
-    const present = runningMembers(w, etcd);
+export const turnEtcd = (sim: Simulation): void => {
+  for (const etcd of sim.etcd) {
+    const present = runningMembers(sim, etcd);
     for (const { pod, disk } of present) {
-      if (!etcd.members.some(({ id }) => id === disk.memberID) && hasQuorum(w, etcd)) {
+      if (!etcd.members.some(({ id }) => id === disk.memberID) && hasQuorum(sim, etcd)) {
         pod.container.running = false;
         pod.container.exit = { code: 0, message: '' };
         pod.ready = false;
@@ -454,7 +454,7 @@ export const turnEtcd = (w: Simulation): void => {
       }
       etcd.minor = Math.min(...minors, etcd.downgradeTo ?? Number.POSITIVE_INFINITY);
     }
-    if (!hasQuorum(w, etcd)) {
+    if (!hasQuorum(sim, etcd)) {
       etcd.leader = undefined;
       continue;
     }
@@ -475,23 +475,23 @@ export const turnEtcd = (w: Simulation): void => {
     const clients = present.some(({ pod }) => pod.voterRole && pod.ready && !pod.deleting);
     if (clients && !etcd.served && !etcd.foreign) {
       etcd.served = true;
-      w.served = [...w.served, etcd.id];
+      sim.served = [...sim.served, etcd.id];
     }
     const taking = alive.filter(({ pod }) => pod.lagging !== true).length;
-    if (clients && !w.quiet && taking > votersOf(etcd).length / 2) {
+    if (clients && !sim.quiet && taking > votersOf(etcd).length / 2) {
       etcd.revision += 1n;
-      appendEntry(w, etcd);
+      appendEntry(sim, etcd);
     }
     for (const { pod, disk } of present) {
       if (pod.lagging !== true) disk.revision = etcd.revision;
       pod.mute = false;
     }
   }
-  for (const pod of w.pods) {
-    const disk = diskOf(w, pod);
-    const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
+  for (const pod of sim.pods) {
+    const disk = diskOf(sim, pod);
+    const etcd = sim.etcd.find(({ id }) => id === disk?.clusterID);
     const voter = etcd !== undefined && votersOf(etcd).some(({ id }) => id === disk?.memberID);
-    pod.ready = runs(pod) && voter && etcd?.leader !== undefined && pod.cut !== true;
+    pod.ready = isRunning(pod) && voter && etcd?.leader !== undefined && pod.cut !== true;
   }
 };
 
@@ -508,9 +508,12 @@ const stopContainer = (pod: SimPod, exit: Exit | undefined): void => {
 const STORED = 'pvc://backups/orders.db';
 const STORED_DISK = { clusterID: 'of the snapshot', revision: 42n };
 
-export const storeSnapshot = (w: Simulation, name: string): void => {
-  const { id: clusterID = '', revision = 0n } = w.etcd.find(({ id }) => id === w.quorum?.status.clusterID) ?? {};
-  w.stored = [...w.stored, { name, clusterID, revision: String(revision), takenAt: new Date(w.now).toISOString() }];
+export const storeSnapshot = (sim: Simulation, name: string): void => {
+  const { id: clusterID = '', revision = 0n } = sim.etcd.find(({ id }) => id === sim.quorum?.status.clusterID) ?? {};
+  sim.stored = [
+    ...sim.stored,
+    { name, clusterID, revision: String(revision), takenAt: new Date(sim.now).toISOString() },
+  ];
 };
 
 const observedSnapshot = ({ name, clusterID, revision, takenAt }: Simulation['stored'][number]): KnownSnapshot => ({
@@ -524,14 +527,14 @@ const observedSnapshot = ({ name, clusterID, revision, takenAt }: Simulation['st
   sha256: 'a'.repeat(64),
 });
 
-const storedAt = (w: Simulation, uri: string): Source | undefined =>
-  uri === STORED ? STORED_DISK : w.stored.map(observedSnapshot).find((one) => one.uri === uri);
+const storedAt = (sim: Simulation, uri: string): Source | undefined =>
+  uri === STORED ? STORED_DISK : sim.stored.map(observedSnapshot).find((one) => one.uri === uri);
 
 type Source = { readonly clusterID: string | undefined; readonly revision: bigint };
 
 /** Creates a new single-member cluster from this data. */
 const restored = (
-  w: Simulation,
+  sim: Simulation,
   pod: SimPod,
   { clusterID: lost, revision: before }: Source,
   { to, token, bump }: { readonly to: string; readonly token: string; readonly bump: string },
@@ -541,9 +544,9 @@ const restored = (
   const revision = before + BigInt(bump);
   const url = peerURL(CLUSTER, NAMESPACE, to);
   const members: EtcdMember[] = [{ id: memberID, name: to, peerURLs: [url], clientURLs: [], isLearner: false }];
-  const minor = w.etcd.find((etcd) => etcd.id === lost)?.minor ?? minorNumber(pod.version);
-  w.etcd = [...w.etcd.filter((etcd) => etcd.id !== id)];
-  w.etcd.push({
+  const minor = sim.etcd.find((etcd) => etcd.id === lost)?.minor ?? minorNumber(pod.version);
+  sim.etcd = [...sim.etcd.filter((etcd) => etcd.id !== id)];
+  sim.etcd.push({
     id,
     members,
     revision,
@@ -557,147 +560,154 @@ const restored = (
 };
 
 /** Simulates the seed Pod, which copies the data, takes a snapshot of the copy and restores it as a new cluster. */
-const fillVolume = (w: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed']>): void => {
-  const source = w.volumes.find(({ name }) => name === seed.source);
-  const target = w.volumes.find(({ name }) => name === seed.to);
+const fillVolume = (sim: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed']>): void => {
+  const source = sim.volumes.find(({ name }) => name === seed.source);
+  const target = sim.volumes.find(({ name }) => name === seed.to);
   if (seed.done || (!pod.memory && target?.bound !== true)) return;
-  const stored = storedAt(w, seed.source);
+  const stored = storedAt(sim, seed.source);
   const from = stored ?? source?.disk;
-  if (from === undefined || w.seedTrouble !== undefined) {
+  if (from === undefined || sim.seedError !== undefined) {
     pod.phase = 'Failed';
     return;
   }
   const lost = from.clusterID;
-  const busy = w.pods.find((one) => runs(one) && one.seed === undefined && diskOf(w, one)?.clusterID === lost);
+  const busy = sim.pods.find((one) => isRunning(one) && one.seed === undefined && diskOf(sim, one)?.clusterID === lost);
   if (busy !== undefined && stored === undefined)
     throw new Violation(`${busy.name} of the lost cluster is running while a new cluster is seeded from it`);
   // With in-memory storage this Pod only verifies the snapshot, and the member's own Pod restores it again.
-  if (target !== undefined) target.disk = restored(w, pod, from, seed);
+  if (target !== undefined) target.disk = restored(sim, pod, from, seed);
   pod.phase = 'Succeeded';
   seed.done = true;
 };
 
 /** Removes deleted Pods and volumes, and starts the containers that can start. */
-export const turnKubelet = (w: Simulation): void => {
-  w.pods = w.pods.filter((pod) => !pod.deleting || pod.lost);
-  for (const volume of w.volumes) if (!volume.deleting && w.unprovisioned === undefined) volume.bound = true;
-  w.volumes = w.volumes.filter(({ deleting, name }) => !deleting || w.pods.some((pod) => pod.name === name));
-  if (w.unschedulable !== undefined || w.imageTrouble !== undefined) return;
+export const turnKubelet = (sim: Simulation): void => {
+  sim.pods = sim.pods.filter((pod) => !pod.deleting || pod.lost);
+  for (const volume of sim.volumes) if (!volume.deleting && sim.unprovisioned === undefined) volume.bound = true;
+  sim.volumes = sim.volumes.filter(({ deleting, name }) => !deleting || sim.pods.some((pod) => pod.name === name));
+  if (sim.unschedulable !== undefined || sim.imagePullError !== undefined) return;
   // Members of a new cluster need each other to start, so select all startable containers before starting any.
-  const starting = w.pods.filter((pod) => {
+  const starting = sim.pods.filter((pod) => {
     if (pod.container.running || pod.deleting || pod.lost || pod.phase === 'Failed') return false;
     if (pod.seed !== undefined) {
-      fillVolume(w, pod, pod.seed);
+      fillVolume(sim, pod, pod.seed);
       return false;
     }
-    const volume = w.volumes.find(({ name }) => name === pod.name);
+    const volume = sim.volumes.find(({ name }) => name === pod.name);
     // A Pod that has already started keeps its volume, but a new Pod cannot start on one that is being deleted.
     return pod.memory || (volume?.bound === true && (!volume.deleting || pod.container.id !== undefined));
   });
   for (const pod of starting) {
-    const exit = startEtcd(w, pod);
+    const exit = startEtcd(sim, pod);
     pod.phase = 'Running';
     pod.container.restarts += pod.container.id === undefined ? 0 : 1;
-    pod.container.id = draw(w, 'containerd://c');
+    pod.container.id = nextID(sim, 'containerd://c');
     pod.container.running = exit === undefined;
-    pod.container.startedAt = exit === undefined ? w.now : undefined;
+    pod.container.startedAt = exit === undefined ? sim.now : undefined;
     if (exit !== undefined) stopContainer(pod, exit);
   }
 };
 
-const removeMemberObject = (w: Simulation, member: SimMember): void => {
+const removeMemberObject = (sim: Simulation, member: SimMember): void => {
   if (member.finalized) member.deleting = true;
-  else w.members = w.members.filter((one) => one !== member);
+  else sim.members = sim.members.filter((one) => one !== member);
 };
 
 /** Simulates garbage collection, the namespace controller and foreground deletion of the EtcdCluster. */
-export const turnCollector = (w: Simulation): void => {
-  if (w.namespaceTerminating) {
-    const podsLeft = w.pods.some(({ deleting }) => !deleting);
-    for (const pod of w.pods) pod.deleting = true;
+export const turnCollector = (sim: Simulation): void => {
+  if (sim.namespaceTerminating) {
+    const podsLeft = sim.pods.some(({ deleting }) => !deleting);
+    for (const pod of sim.pods) pod.deleting = true;
     // On a real cluster, Kubernetes terminates the Pods more than a second before it marks other objects for deletion.
     if (podsLeft) return;
-    for (const volume of [...w.volumes, ...w.retained]) volume.deleting = true;
-    w.retained = [];
-    for (const member of [...w.members]) removeMemberObject(w, member);
-    w.quorum = undefined;
-    w.budget = undefined;
-    w.etcdCluster = undefined;
+    for (const volume of [...sim.volumes, ...sim.retained]) volume.deleting = true;
+    sim.retained = [];
+    for (const member of [...sim.members]) removeMemberObject(sim, member);
+    sim.quorum = undefined;
+    sim.budget = undefined;
+    sim.etcdCluster = undefined;
     return;
   }
-  const alive = w.etcdCluster !== undefined && !w.etcdCluster.deleting ? w.etcdCluster.uid : undefined;
+  const alive = sim.etcdCluster !== undefined && !sim.etcdCluster.deleting ? sim.etcdCluster.uid : undefined;
   const orphaned = (uid: string | undefined): boolean => uid !== undefined && uid !== alive;
-  for (const pod of w.pods) if (orphaned(pod.controllerUID)) pod.deleting = true;
-  for (const member of [...w.members]) if (orphaned(member.controllerUID)) removeMemberObject(w, member);
-  if (orphaned(w.quorum?.controllerUID)) w.quorum = undefined;
-  if (orphaned(w.budget?.controllerUID)) w.budget = undefined;
+  for (const pod of sim.pods) if (orphaned(pod.controllerUID)) pod.deleting = true;
+  for (const member of [...sim.members]) if (orphaned(member.controllerUID)) removeMemberObject(sim, member);
+  if (orphaned(sim.quorum?.controllerUID)) sim.quorum = undefined;
+  if (orphaned(sim.budget?.controllerUID)) sim.budget = undefined;
   const dependents =
-    w.members.some(({ controllerUID }) => controllerUID === w.etcdCluster?.uid) ||
-    w.quorum?.controllerUID === w.etcdCluster?.uid;
-  if (w.etcdCluster?.deleting === true && !dependents) w.etcdCluster = undefined;
+    sim.members.some(({ controllerUID }) => controllerUID === sim.etcdCluster?.uid) ||
+    sim.quorum?.controllerUID === sim.etcdCluster?.uid;
+  if (sim.etcdCluster?.deleting === true && !dependents) sim.etcdCluster = undefined;
 };
 
 /** The versions that the function writes into the EtcdQuorum and into the EtcdMembers, and the medium that it accepts. */
-const acceptedOf = (
-  w: Simulation,
+const resolveAcceptedSpec = (
+  sim: Simulation,
   { shape, clusterID }: SimEtcdCluster,
 ): { version: string; memberVersion: string; medium: '' | 'Memory' } => {
-  const resource = w.quorum === undefined ? {} : { apiVersion: '', kind: 'EtcdQuorum', ...w.quorum };
-  const asked = {
+  const resource = sim.quorum === undefined ? {} : { apiVersion: '', kind: 'EtcdQuorum', ...sim.quorum };
+  const requested = {
     version: shape.version,
     spec: { version: shape.version, storage: { medium: shape.medium } },
     status: clusterID === undefined ? {} : { clusterID },
   };
-  const { etcdCluster, memberVersion } = accepted(
+  const { etcdCluster, memberVersion } = acceptSpec(
     {
       observed: {
-        composite: { resource: { metadata: { name: CLUSTER }, spec: asked.spec } },
+        composite: { resource: { metadata: { name: CLUSTER }, spec: requested.spec } },
         resources: {
-          ...(w.quorum === undefined ? {} : { [QUORUM_KEY]: { resource } }),
+          ...(sim.quorum === undefined ? {} : { [QUORUM_KEY]: { resource } }),
           ...Object.fromEntries(
-            w.members
+            sim.members
               .filter(({ deleting }) => !deleting)
               .map(({ name, shape: own, status }) => [
-                memberKey(ordinalOf(CLUSTER, name) ?? 0),
+                memberKey(parseOrdinal(CLUSTER, name) ?? 0),
                 { resource: { spec: memberSpec(own), status } },
               ]),
           ),
         },
       },
     } as unknown as RunFunctionRequest,
-    asked as unknown as FunctionClaim,
+    requested as unknown as FunctionCluster,
   );
   return { version: etcdCluster.version, memberVersion, medium: etcdCluster.spec.storage?.medium ?? '' };
 };
 
 /** Simulates Crossplane with the function `members`. */
-export const turnCrossplane = (w: Simulation): void => {
-  const { etcdCluster } = w;
-  if (!w.composing || etcdCluster === undefined || etcdCluster.deleting || w.namespaceTerminating) return;
-  const { version, memberVersion, medium } = acceptedOf(w, etcdCluster);
+export const turnCrossplane = (sim: Simulation): void => {
+  const { etcdCluster } = sim;
+  if (!sim.composing || etcdCluster === undefined || etcdCluster.deleting || sim.namespaceTerminating) return;
+  const { version, memberVersion, medium } = resolveAcceptedSpec(sim, etcdCluster);
   // Members use the medium that the EtcdQuorum had before this call.
-  const shape = { ...etcdCluster.shape, version: memberVersion, medium: w.quorum?.spec.medium ?? medium };
+  const shape = { ...etcdCluster.shape, version: memberVersion, medium: sim.quorum?.spec.medium ?? medium };
   const spec: EtcdQuorumSpec = {
     replicas: etcdCluster.replicas,
     version,
     medium,
     ...present({ recovery: etcdCluster.recovery, takeover: etcdCluster.takeover }),
-    ...(w.restoring ? { restore: { source: { pvc: { claimName: 'backups', subPath: 'orders.db' } } } } : {}),
+    ...(sim.restoring ? { restore: { source: { pvc: { claimName: 'backups', subPath: 'orders.db' } } } } : {}),
   };
-  if (w.quorum === undefined) {
-    w.quorum = { uid: draw(w, 'quorum'), version: 1, generation: 1, controllerUID: etcdCluster.uid, spec, status: {} };
+  if (sim.quorum === undefined) {
+    sim.quorum = {
+      uid: nextID(sim, 'quorum'),
+      version: 1,
+      generation: 1,
+      controllerUID: etcdCluster.uid,
+      spec,
+      status: {},
+    };
   } else {
-    w.quorum.controllerUID = etcdCluster.uid;
+    sim.quorum.controllerUID = etcdCluster.uid;
     // The controller owns this field, so Crossplane does not remove it.
-    const { resourceRefs } = w.quorum.spec;
+    const { resourceRefs } = sim.quorum.spec;
     if (resourceRefs !== undefined) spec.resourceRefs = resourceRefs;
-    if (JSON.stringify(w.quorum.spec) !== JSON.stringify(spec)) {
-      w.quorum.spec = spec;
-      w.quorum.generation += 1;
-      w.quorum.version += 1;
+    if (JSON.stringify(sim.quorum.spec) !== JSON.stringify(spec)) {
+      sim.quorum.spec = spec;
+      sim.quorum.generation += 1;
+      sim.quorum.version += 1;
     }
   }
-  const slots = w.members.map((member) => {
+  const slots = sim.members.map((member) => {
     const object = {
       metadata: { name: member.name, ...(member.deleting ? { deletionTimestamp: 'now' } : {}) },
       spec: memberSpec(member.shape),
@@ -705,23 +715,23 @@ export const turnCrossplane = (w: Simulation): void => {
     } as unknown as EtcdMemberObject;
     const composed = member.controllerUID === etcdCluster.uid && member.composed;
     return {
-      ordinal: ordinalOf(CLUSTER, member.name) ?? -1,
+      ordinal: parseOrdinal(CLUSTER, member.name) ?? -1,
       observed: composed ? object : undefined,
       required: object,
     };
   });
-  const wanted = wantedOrdinals(
+  const wanted = desiredOrdinals(
     slots.toSorted((a, b) => a.ordinal - b.ordinal),
-    { uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionClaim,
-    (w.quorum.status.returning?.members ?? []).map((name) => ordinalOf(CLUSTER, name) ?? -1),
+    { uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionCluster,
+    (sim.quorum.status.returning?.members ?? []).map((name) => parseOrdinal(CLUSTER, name) ?? -1),
   );
   for (const ordinal of wanted) {
     const name = memberName(CLUSTER, ordinal);
-    const member = w.members.find((one) => one.name === name);
+    const member = sim.members.find((one) => one.name === name);
     if (member === undefined) {
-      w.members.push({
+      sim.members.push({
         name,
-        uid: draw(w, 'member'),
+        uid: nextID(sim, 'member'),
         generation: 1,
         deleting: false,
         composed: true,
@@ -742,27 +752,27 @@ export const turnCrossplane = (w: Simulation): void => {
       member.generation += 1;
     }
   }
-  w.members.sort((a, b) => (ordinalOf(CLUSTER, a.name) ?? 0) - (ordinalOf(CLUSTER, b.name) ?? 0));
-  for (const member of [...w.members]) {
-    if (wanted.includes(ordinalOf(CLUSTER, member.name) ?? -1) || member.deleting || !member.composed) continue;
+  sim.members.sort((a, b) => (parseOrdinal(CLUSTER, a.name) ?? 0) - (parseOrdinal(CLUSTER, b.name) ?? 0));
+  for (const member of [...sim.members]) {
+    if (wanted.includes(parseOrdinal(CLUSTER, member.name) ?? -1) || member.deleting || !member.composed) continue;
     if (member.controllerUID !== etcdCluster.uid) continue;
     member.composed = false;
-    removeMemberObject(w, member);
+    removeMemberObject(sim, member);
   }
   // Copy the cluster ID only if it was recorded for this EtcdCluster. An ID from an earlier one of the same name would
   // permanently mark this cluster as already bootstrapped.
-  const { clusterID, clusterUID } = w.quorum.status;
+  const { clusterID, clusterUID } = sim.quorum.status;
   if (clusterUID === etcdCluster.uid) etcdCluster.clusterID = clusterID ?? etcdCluster.clusterID;
 };
 
 /** Advances the clock by `ms` and lets Kubernetes, Crossplane and etcd act. */
-export const turn = (w: Simulation, ms = 1_000): void => {
-  w.now += ms;
-  turnCollector(w);
-  turnCrossplane(w);
-  turnKubelet(w);
-  turnEtcd(w);
-  check(w);
+export const turn = (sim: Simulation, ms = 1_000): void => {
+  sim.now += ms;
+  turnCollector(sim);
+  turnCrossplane(sim);
+  turnKubelet(sim);
+  turnEtcd(sim);
+  assertSafeState(sim);
 };
 
 // Observation
@@ -770,42 +780,42 @@ export const turn = (w: Simulation, ms = 1_000): void => {
 const isLearnerOf = (etcd: SimEtcd | undefined, { memberID }: Disk): boolean =>
   etcd?.members.some(({ id, isLearner }) => id === memberID && isLearner) === true;
 
-const observedSeedOf = (w: Simulation, pod: SimPod): ObservedSeed => ({
+const observedSeedOf = (sim: Simulation, pod: SimPod): ObservedSeed => ({
   state: pod.phase === 'Succeeded' ? 'succeeded' : pod.phase === 'Failed' ? 'failed' : 'running',
   report:
     pod.phase !== 'Succeeded'
       ? undefined
       : JSON.stringify({
           revision: String(
-            storedAt(w, pod.seed?.source ?? '')?.revision ??
-              w.volumes.find(({ name }) => name === pod.seed?.source)?.disk?.revision ??
+            storedAt(sim, pod.seed?.source ?? '')?.revision ??
+              sim.volumes.find(({ name }) => name === pod.seed?.source)?.disk?.revision ??
               0n,
           ),
           sha256: 'a'.repeat(64),
           snapshotBytes: 1,
         }),
-  trouble: pod.phase === 'Failed' ? (w.seedTrouble ?? 'copy ended with 1: no database of etcd') : undefined,
+  problem: pod.phase === 'Failed' ? (sim.seedError ?? 'copy ended with 1: no database of etcd') : undefined,
 });
 
-const findsNode = (w: Simulation, pod: SimPod): boolean =>
-  (w.unschedulable ?? w.unprovisioned) === undefined &&
-  w.volumes.some(({ name, deleting }) => name === pod.name && !deleting);
+const isSchedulable = (sim: Simulation, pod: SimPod): boolean =>
+  (sim.unschedulable ?? sim.unprovisioned) === undefined &&
+  sim.volumes.some(({ name, deleting }) => name === pod.name && !deleting);
 
-const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
-  const disk = diskOf(w, pod);
-  const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
+const observedPod = (sim: Simulation, pod: SimPod): ObservedPod => {
+  const disk = diskOf(sim, pod);
+  const etcd = sim.etcd.find(({ id }) => id === disk?.clusterID);
   const { container } = pod;
-  const waiting = w.imageTrouble !== undefined && !container.running;
+  const waiting = sim.imagePullError !== undefined && !container.running;
   return {
     name: pod.name,
     uid: pod.uid,
     incarnation: pod.incarnation,
     deleting: pod.deleting,
     phase: pod.phase,
-    node: pod.phase === 'Pending' && !findsNode(w, pod) ? undefined : 'node-1',
+    node: pod.phase === 'Pending' && !isSchedulable(sim, pod) ? undefined : 'node-1',
     ip: pod.phase === 'Pending' ? undefined : '10.0.0.1',
     ready: pod.ready,
-    unschedulable: container.id === undefined ? w.unschedulable : undefined,
+    unschedulable: container.id === undefined ? sim.unschedulable : undefined,
     createdAt: pod.createdAt,
     controllerUID: pod.controllerUID,
     voterRole: pod.voterRole,
@@ -825,7 +835,7 @@ const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
           ? undefined
           : 'CrashLoopBackOff',
       waitingMessage: waiting
-        ? w.imageTrouble
+        ? sim.imagePullError
         : container.running || container.failures < 2
           ? undefined
           : `back-off ${10 * 2 ** Math.min(container.failures - 2, 5)}s restarting failed container=etcd pod=${pod.name}`,
@@ -835,8 +845,8 @@ const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
           ? undefined
           : { code: container.exit.code, reason: 'Error', message: container.exit.message, signal: undefined },
     },
-    ...(pod.seed === undefined ? {} : { seed: observedSeedOf(w, pod) }),
-    ...(((pod.mute && etcd?.leader === undefined) || pod.awaitsEntry) && runs(pod) && disk !== undefined
+    ...(pod.seed === undefined ? {} : { seed: observedSeedOf(sim, pod) }),
+    ...(((pod.mute && etcd?.leader === undefined) || pod.awaitsEntry) && isRunning(pod) && disk !== undefined
       ? {
           metrics: known({
             revision: disk.revision,
@@ -848,10 +858,14 @@ const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
     etcd:
       !pod.container.running || disk === undefined || etcd === undefined
         ? unknown('etcd is not running')
-        : w.blind.etcd || pod.unreachable || pod.lost || pod.awaitsEntry || (pod.mute && etcd.leader === undefined)
+        : sim.unreadable.etcd ||
+            pod.unreachable ||
+            pod.lost ||
+            pod.awaitsEntry ||
+            (pod.mute && etcd.leader === undefined)
           ? unknown('dial tcp 10.0.0.1:2379: i/o timeout')
           : known(
-              answer({
+              buildEtcdStatus({
                 clusterId: disk.clusterID,
                 memberId: disk.memberID,
                 leaderId: pod.cut === true ? undefined : etcd.leader,
@@ -869,7 +883,7 @@ const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
   };
 };
 
-const observedVolume = (w: Simulation, volume: SimVolume): ObservedVolume => ({
+const observedVolume = (sim: Simulation, volume: SimVolume): ObservedVolume => ({
   name: volume.name,
   uid: volume.uid,
   incarnation: volume.incarnation,
@@ -882,49 +896,49 @@ const observedVolume = (w: Simulation, volume: SimVolume): ObservedVolume => ({
   revisionFloor: volume.floor,
   namespace: NAMESPACE,
   metadata: volume.metadata,
-  trouble: volume.bound ? undefined : w.unprovisioned,
+  problem: volume.bound ? undefined : sim.unprovisioned,
 });
 
 /** Reads the member list as the controller does: from the leader, or else from a member that has a leader. */
-const membershipOf = (w: Simulation, pods: readonly ObservedPod[]): Fact<EtcdMembership> => {
+const membershipOf = (sim: Simulation, pods: readonly ObservedPod[]): Fact<EtcdMembership> => {
   const led = pods.flatMap(({ etcd }) =>
     etcd.known && etcd.value.leaderId !== undefined && !etcd.value.isLearner ? [etcd.value] : [],
   );
-  const speaker = led.toSorted((a, b) => Number(b.leaderId === b.memberId) - Number(a.leaderId === a.memberId))[0];
-  const etcd = w.etcd.find(({ id }) => id === speaker?.clusterId);
+  const responder = led.toSorted((a, b) => Number(b.leaderId === b.memberId) - Number(a.leaderId === a.memberId))[0];
+  const etcd = sim.etcd.find(({ id }) => id === responder?.clusterId);
   return etcd === undefined
     ? unknown('no reachable member has a leader')
     : known({ clusterId: etcd.id, members: etcd.members });
 };
 
 /** For each listed member without an EtcdMember, adds its remaining objects and whether it responds. */
-const withStrangers = (w: Simulation, observed: Observed): Observed => {
+const withUnknownMembers = (sim: Simulation, observed: Observed): Observed => {
   const operation = observed.quorum?.status.operation;
   if (operation !== undefined && operation.kind !== 'RemoveOrphan') return observed;
-  const strangers = unknownMembersIn(classify(observed)).flatMap((unknownMember) => {
+  const unknownMembers = findUnknownMembers(classify(observed)).flatMap((unknownMember) => {
     const own = listedIncarnation(observed, unknownMember);
     if (own === undefined) return [];
-    const things = [...w.pods, ...w.volumes, ...w.retained].filter(({ name }) => name === own.name);
-    const records = w.members.filter(
+    const objects = [...sim.pods, ...sim.volumes, ...sim.retained].filter(({ name }) => name === own.name);
+    const records = sim.members.filter(
       ({ name, status }) =>
         status.memberID === unknownMember.id ||
         (name === own.member && (status.incarnation ?? own.token) === own.token),
     );
-    const found = [...things, ...records].map(({ name }) => name);
-    const traces = w.blind.namespace ? unknown<string[]>('the API server timed out') : known(found);
-    return [{ id: unknownMember.id, traces, answers: w.answering === own.name }];
+    const found = [...objects, ...records].map(({ name }) => name);
+    const traces = sim.unreadable.namespace ? unknown<string[]>('the API server timed out') : known(found);
+    return [{ id: unknownMember.id, traces, answers: sim.respondingName === own.name }];
   });
-  return strangers.length === 0 ? observed : { ...observed, unknownMembers: strangers };
+  return unknownMembers.length === 0 ? observed : { ...observed, unknownMembers };
 };
 
 /** Pods and volumes created by another operator, and our own that have lost their EtcdMember. */
-const foreignOf = (w: Simulation): readonly ObservedForeign[] => {
-  const slots = new Set(w.members.map(({ name }) => name));
+const findForeignObjects = (sim: Simulation): readonly ObservedForeign[] => {
+  const slots = new Set(sim.members.map(({ name }) => name));
   const isLeft = ({ name, member, deleting }: SimPod | SimVolume): boolean =>
-    !slots.has(member) && !deleting && !w.old.includes(name);
-  const ours = (kind: ObservedForeign['kind'], things: readonly (SimPod | SimVolume)[]): ObservedForeign[] =>
-    things.filter(isLeft).map(({ name, member }) => ({ kind, name, slot: member, serving: false }));
-  return [...w.foreign, ...ours('Pod', w.pods), ...ours('volume', w.volumes)];
+    !slots.has(member) && !deleting && !sim.old.includes(name);
+  const ours = (kind: ObservedForeign['kind'], objects: readonly (SimPod | SimVolume)[]): ObservedForeign[] =>
+    objects.filter(isLeft).map(({ name, member }) => ({ kind, name, slot: member, serving: false }));
+  return [...sim.foreign, ...ours('Pod', sim.pods), ...ours('volume', sim.volumes)];
 };
 
 const observedRetained = ({
@@ -944,29 +958,31 @@ const observedRetained = ({
   deleting: false,
 });
 
-const observedContext = (w: Simulation): Observed => {
-  const pods = w.pods.map((pod) => ({ member: pod.member, observed: observedPod(w, pod) }));
+const observedContext = (sim: Simulation): Observed => {
+  const pods = sim.pods.map((pod) => ({ member: pod.member, observed: observedPod(sim, pod) }));
   return {
     namespace: NAMESPACE,
     cluster: CLUSTER,
-    now: w.now,
-    namespaceTerminating: w.blind.namespace ? unknown('the API server timed out') : known(w.namespaceTerminating),
-    etcdCluster: w.blind.etcdCluster
+    now: sim.now,
+    namespaceTerminating: sim.unreadable.namespace
+      ? unknown('the API server timed out')
+      : known(sim.namespaceTerminating),
+    etcdCluster: sim.unreadable.etcdCluster
       ? unknown('the API server timed out')
       : known(
-          w.etcdCluster === undefined
+          sim.etcdCluster === undefined
             ? { exists: false }
             : {
                 exists: true,
-                uid: w.etcdCluster.uid,
-                deleting: w.etcdCluster.deleting,
-                clusterID: w.etcdCluster.clusterID,
+                uid: sim.etcdCluster.uid,
+                deleting: sim.etcdCluster.deleting,
+                clusterID: sim.etcdCluster.clusterID,
               },
         ),
-    quorum: w.quorum === undefined ? undefined : { ...w.quorum, deleting: false },
-    members: w.members.map((member) => ({
+    quorum: sim.quorum === undefined ? undefined : { ...sim.quorum, deleting: false },
+    members: sim.members.map((member) => ({
       name: member.name,
-      ordinal: ordinalOf(CLUSTER, member.name) ?? -1,
+      ordinal: parseOrdinal(CLUSTER, member.name) ?? -1,
       uid: member.uid,
       generation: member.generation,
       deleting: member.deleting,
@@ -981,43 +997,45 @@ const observedContext = (w: Simulation): Observed => {
       templateHash: templateHash(member.shape),
       restartHash: restartHash(member.shape),
       pods: pods.filter((pod) => pod.member === member.name).map(({ observed }) => observed),
-      volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => observedVolume(w, volume)),
+      volumes: sim.volumes
+        .filter((volume) => volume.member === member.name)
+        .map((volume) => observedVolume(sim, volume)),
     })),
-    early: { volumes: w.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failed: [] },
-    foreign: foreignOf(w),
-    ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(observedRetained)) }),
-    budget: w.budget === undefined ? undefined : { ...w.budget, deleting: false, metadata: undefined },
+    early: { volumes: sim.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failed: [] },
+    foreign: findForeignObjects(sim),
+    ...(sim.retained.length === 0 ? {} : { retained: known(sim.retained.map(observedRetained)) }),
+    budget: sim.budget === undefined ? undefined : { ...sim.budget, deleting: false, metadata: undefined },
     membership: membershipOf(
-      w,
+      sim,
       pods.map(({ observed }) => observed),
     ),
-    ...(w.quorum !== undefined && mayHaveOldMembers({ ...w.quorum, deleting: false })
+    ...(sim.quorum !== undefined && mayHaveOldMembers({ ...sim.quorum, deleting: false })
       ? {
           oldMembers: known(
             pods
-              .filter(({ observed }) => w.old.includes(observed.name))
+              .filter(({ observed }) => sim.old.includes(observed.name))
               .map(({ observed }) => ({ name: observed.name, ip: '10.0.0.9', etcd: observed.etcd })),
           ),
           oldOperators: known([]),
-          firstSnapshot: w.firstSnapshot,
+          firstSnapshot: sim.firstSnapshot,
         }
       : {}),
     agentImage: 'runtime:test',
-    snapshots: w.stored.map(observedSnapshot),
-    ...lastSeenIn(w),
+    snapshots: sim.stored.map(observedSnapshot),
+    ...lastSeenIn(sim),
   };
 };
 
-const lastSeenIn = (w: Simulation): Pick<Observed, 'lastSeen'> => {
-  const [revision] = Object.values(w.revisions).toSorted((a, b) => (a < b ? 1 : -1));
-  const clusterID = w.quorum?.status.clusterID ?? '';
-  return revision === undefined ? {} : { lastSeen: { clusterID, revision, at: w.now } };
+const lastSeenIn = (sim: Simulation): Pick<Observed, 'lastSeen'> => {
+  const [revision] = Object.values(sim.revisions).toSorted((a, b) => (a < b ? 1 : -1));
+  const clusterID = sim.quorum?.status.clusterID ?? '';
+  return revision === undefined ? {} : { lastSeen: { clusterID, revision, at: sim.now } };
 };
 
 /** The controller's view. In steady state it does not read the EtcdCluster or the namespace, so both are unknown. */
-export const observe = (w: Simulation): Observed => {
-  const observed = withStrangers(w, observedContext(w));
-  return mustReadClaim(observed)
+export const observe = (sim: Simulation): Observed => {
+  const observed = withUnknownMembers(sim, observedContext(sim));
+  return mustReadEtcdCluster(observed)
     ? observed
     : {
         ...observed,
@@ -1028,103 +1046,112 @@ export const observe = (w: Simulation): Observed => {
 
 // Step execution
 
-const writeMember = (w: Simulation, uid: string, status: EtcdMemberStatus): void => {
-  const member = w.members.find((one) => one.uid === uid);
+const writeMember = (sim: Simulation, uid: string, status: EtcdMemberStatus): void => {
+  const member = sim.members.find((one) => one.uid === uid);
   if (member === undefined) return;
   member.status = structuredClone(status);
-  w.writes.member[member.name] = (w.writes.member[member.name] ?? 0) + 1;
+  sim.writes.member[member.name] = (sim.writes.member[member.name] ?? 0) + 1;
 };
 
 /** The reconciles that have already written to the EtcdQuorum, whose later writes build on their first. */
 const decisionsWriting = new WeakSet<Decision>();
 
-const writeQuorum = (w: Simulation, decision: Decision, status: EtcdQuorumStatus): void => {
+const writeQuorum = (sim: Simulation, decision: Decision, status: EtcdQuorumStatus): void => {
   // The API server rejects the write if the object has changed since this reconcile read it.
-  if (w.quorum === undefined || w.quorum.uid !== decision.clusterState.quorum?.uid) return;
+  if (sim.quorum === undefined || sim.quorum.uid !== decision.clusterState.quorum?.uid) return;
   const { version } = decision.clusterState.quorum as unknown as { version: number };
-  if (w.quorum.version !== version && !decisionsWriting.has(decision)) return;
+  if (sim.quorum.version !== version && !decisionsWriting.has(decision)) return;
   decisionsWriting.add(decision);
-  w.quorum.version += 1;
-  w.quorum.status = structuredClone(
+  sim.quorum.version += 1;
+  sim.quorum.status = structuredClone(
     Object.fromEntries(Object.entries(status).filter(([, value]) => value !== undefined)) as EtcdQuorumStatus,
   );
-  w.writes.quorum += 1;
+  sim.writes.quorum += 1;
 };
 
-const reported = (decision: Decision, s: ClusterState, change: Partial<EtcdQuorumStatus>): EtcdQuorumStatus => {
+const buildQuorumStatus = (
+  decision: Decision,
+  s: ClusterState,
+  change: Partial<EtcdQuorumStatus>,
+): EtcdQuorumStatus => {
   if (s.quorum === undefined) return change;
   const changed = { ...s.quorum.status, ...change };
-  const said = quorumStatus({ ...decision, clusterState: { ...s, quorum: { ...s.quorum, status: changed } } });
-  return { ...(said?.status ?? changed), ...change };
+  const report = quorumStatus({ ...decision, clusterState: { ...s, quorum: { ...s.quorum, status: changed } } });
+  return { ...(report?.status ?? changed), ...change };
 };
 
-const changeQuorum = (w: Simulation, decision: Decision, change: Partial<EtcdQuorumStatus>): void =>
-  writeQuorum(w, decision, reported(decision, decision.clusterState, change));
+const changeQuorum = (sim: Simulation, decision: Decision, change: Partial<EtcdQuorumStatus>): void =>
+  writeQuorum(sim, decision, buildQuorumStatus(decision, decision.clusterState, change));
 
-const begun = (w: Simulation, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
+const buildOperationStatus = (sim: Simulation, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
   operation: {
-    id: draw(w, 'op'),
+    id: nextID(sim, 'op'),
     kind: step.kind,
     target: step.target,
     step: 'begun',
-    since: new Date(w.now).toISOString(),
+    since: new Date(sim.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? drawToken(w) } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? nextToken(sim) } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
 
 /** Raises the minimum revision that the volume's member must have at its next start. */
-const raiseFloor = (w: Simulation, name: string): void => {
-  const volume = w.volumes.find((one) => one.name === name);
-  const highest = w.revisions[name];
+const raiseFloor = (sim: Simulation, name: string): void => {
+  const volume = sim.volumes.find((one) => one.name === name);
+  const highest = sim.revisions[name];
   if (volume?.memberID === undefined || highest === undefined) return;
   if (volume.floor === undefined || highest > volume.floor) volume.floor = highest;
 };
 
-const deletePod = (w: Simulation, { uid }: ObjectName): void => {
-  const pod = w.pods.find((one) => one.uid === uid);
+const deletePod = (sim: Simulation, { uid }: ObjectName): void => {
+  const pod = sim.pods.find((one) => one.uid === uid);
   if (pod === undefined) return;
-  const volume = w.volumes.find(({ name }) => name === pod.name);
+  const volume = sim.volumes.find(({ name }) => name === pod.name);
   // Kubernetes deletes such a volume as soon as its Pod is gone.
   if (volume?.deleting === true || (pod.memory && pod.phase !== 'Failed'))
-    guardData(w, volume ?? pod, `Pod ${pod.name}`);
+    assertDataDeletable(sim, volume ?? pod, `Pod ${pod.name}`);
   pod.deleting = true;
 };
 
-const deleteVolume = (w: Simulation, { uid }: ObjectName): void => {
-  w.early = w.early.filter((one) => one.uid !== uid);
-  const volume = w.volumes.find((one) => one.uid === uid);
+const deleteVolume = (sim: Simulation, { uid }: ObjectName): void => {
+  sim.early = sim.early.filter((one) => one.uid !== uid);
+  const volume = sim.volumes.find((one) => one.uid === uid);
   if (volume === undefined) return;
-  guardData(w, volume, `volume ${volume.name}`);
+  assertDataDeletable(sim, volume, `volume ${volume.name}`);
   volume.deleting = true;
 };
 
-const letGo = (w: Simulation, { uid }: ObjectName, { until, of }: Partial<Retention> = {}): void => {
-  w.retained.push(...w.volumes.filter((one) => one.uid === uid).map((volume) => ({ ...volume, until, of })));
-  w.volumes = w.volumes.filter((one) => one.uid !== uid);
+const retainVolume = (sim: Simulation, { uid }: ObjectName, { until, of }: Partial<Retention> = {}): void => {
+  sim.retained.push(...sim.volumes.filter((one) => one.uid === uid).map((volume) => ({ ...volume, until, of })));
+  sim.volumes = sim.volumes.filter((one) => one.uid !== uid);
 };
 
-const wasRefused = ({ status }: SimMember): boolean =>
+const hasRejectedData = ({ status }: SimMember): boolean =>
   status.phase === 'Failed' && (status.conditions ?? []).some(({ reason }) => reason === 'ForeignData');
 
 /** Throws if a listed voter's data would be deleted, unless the EtcdCluster is also being deleted. */
-const guardData = (w: Simulation, { disk, member: name }: SimPod | SimVolume, what: string): void => {
-  const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
-  if (w.namespaceTerminating || w.etcdCluster === undefined || w.etcdCluster.deleting) return;
-  const keeper = w.members.find((member) => member.name === name);
+const assertDataDeletable = (sim: Simulation, { disk, member: name }: SimPod | SimVolume, what: string): void => {
+  const etcd = sim.etcd.find(({ id }) => id === disk?.clusterID);
+  if (sim.namespaceTerminating || sim.etcdCluster === undefined || sim.etcdCluster.deleting) return;
+  const owningMember = sim.members.find((member) => member.name === name);
   // The controller rejected this data as another cluster's, and the user has not agreed to discard it.
-  if (etcd?.foreign === true && what.startsWith('volume ') && keeper?.deleting === false && wasRefused(keeper)) {
+  if (
+    etcd?.foreign === true &&
+    what.startsWith('volume ') &&
+    owningMember?.deleting === false &&
+    hasRejectedData(owningMember)
+  ) {
     throw new Violation(`${what} holds rejected data and is deleted without the user's request`);
   }
-  if (etcd === undefined || !etcd.served || etcd.foreign || !w.served.includes(etcd.id)) return;
-  const owner = keeper?.controllerUID;
-  const collected = owner !== undefined && owner !== w.etcdCluster.uid;
+  if (etcd === undefined || !etcd.served || etcd.foreign || !sim.served.includes(etcd.id)) return;
+  const owner = owningMember?.controllerUID;
+  const collected = owner !== undefined && owner !== sim.etcdCluster.uid;
   // An abandoned cluster's data may be deleted only once the new cluster has all its members.
-  if (w.givenUp.includes(etcd.id)) {
-    const present = w.etcd.find(({ id }) => id === w.quorum?.status.clusterID);
-    const complete = present !== undefined && runningMembers(w, present).length >= w.etcdCluster.replicas;
+  if (sim.abandoned.includes(etcd.id)) {
+    const present = sim.etcd.find(({ id }) => id === sim.quorum?.status.clusterID);
+    const complete = present !== undefined && runningMembers(sim, present).length >= sim.etcdCluster.replicas;
     if (!complete || present.id === etcd.id) throw new Violation(`${what} of a lost cluster is deleted too early`);
     return;
   }
@@ -1133,14 +1160,14 @@ const guardData = (w: Simulation, { disk, member: name }: SimPod | SimVolume, wh
   }
 };
 
-const newVolume = (w: Simulation, { clusterState }: Decision, member: SimMember, incarnation: string): SimVolume => ({
+const newVolume = (sim: Simulation, { clusterState }: Decision, member: SimMember, incarnation: string): SimVolume => ({
   name: incarnationName(member.name, incarnation),
-  uid: draw(w, 'volume'),
+  uid: nextID(sim, 'volume'),
   member: member.name,
   incarnation,
   deleting: false,
   bound: false,
-  createdAt: w.now,
+  createdAt: sim.now,
   clusterUID: clusterState.quorum?.controllerUID,
   clusterID: undefined,
   memberID: undefined,
@@ -1150,19 +1177,19 @@ const newVolume = (w: Simulation, { clusterState }: Decision, member: SimMember,
 });
 
 const newPod = (
-  w: Simulation,
+  sim: Simulation,
   { clusterState }: Decision,
   member: SimMember,
   incarnation: string,
   config: string,
 ): SimPod => ({
   name: incarnationName(member.name, incarnation),
-  uid: draw(w, 'pod'),
+  uid: nextID(sim, 'pod'),
   member: member.name,
   incarnation,
   deleting: false,
   phase: 'Pending',
-  createdAt: w.now,
+  createdAt: sim.now,
   controllerUID: clusterState.quorum?.controllerUID,
   voterRole: false,
   ready: false,
@@ -1182,10 +1209,10 @@ const newPod = (
   awaitsEntry: false,
 });
 
-function* bringUp(w: Simulation, decision: Decision, place: Placement): Generator<void, Cause | undefined> {
-  const member = w.members.find(({ uid }) => uid === place.member.uid);
+function* bringUp(sim: Simulation, decision: Decision, placement: Placement): Generator<void, Cause | undefined> {
+  const member = sim.members.find(({ uid }) => uid === placement.member.uid);
   if (member === undefined) return undefined;
-  const name = incarnationName(member.name, place.incarnation);
+  const name = incarnationName(member.name, placement.incarnation);
   const clusterUID = decision.clusterState.quorum?.controllerUID;
   if (!member.finalized || member.claimedPod !== name) {
     // The API server adds no finalizer to an object that is being deleted.
@@ -1193,27 +1220,27 @@ function* bringUp(w: Simulation, decision: Decision, place: Placement): Generato
     member.finalized = true;
     member.claimedPod = name;
     member.firstClusterUID = clusterUID ?? member.firstClusterUID;
-    w.volumes.push(...w.early.filter((one) => one.name === name));
-    w.early = w.early.filter((one) => one.name !== name);
+    sim.volumes.push(...sim.early.filter((one) => one.name === name));
+    sim.early = sim.early.filter((one) => one.name !== name);
     yield;
   }
   const memory = member.shape.medium === 'Memory';
-  if (w.refusing !== undefined || w.namespaceTerminating) {
-    if (place.makeVolume || memory) member.claimedPod = undefined;
-    return { reason: 'PodRefused', message: w.refusing ?? 'the namespace is being terminated' };
+  if (sim.podRejection !== undefined || sim.namespaceTerminating) {
+    if (placement.createVolume || memory) member.claimedPod = undefined;
+    return { reason: 'PodRefused', message: sim.podRejection ?? 'the namespace is being terminated' };
   }
-  if (place.makeVolume && !w.volumes.some((volume) => volume.name === name)) {
-    w.volumes.push(newVolume(w, decision, member, place.incarnation));
+  if (placement.createVolume && !sim.volumes.some((volume) => volume.name === name)) {
+    sim.volumes.push(newVolume(sim, decision, member, placement.incarnation));
     yield;
   }
-  if (!w.pods.some((pod) => pod.name === name)) {
-    const pod = newPod(w, decision, member, place.incarnation, place.config);
-    if (place.fill !== undefined) {
-      const { location, clusterToken: token, bump } = place.fill;
-      const from = storedAt(w, locationName(location));
-      if (from !== undefined) pod.disk = restored(w, pod, from, { to: name, token, bump: String(bump) });
+  if (!sim.pods.some((pod) => pod.name === name)) {
+    const pod = newPod(sim, decision, member, placement.incarnation, placement.config);
+    if (placement.fill !== undefined) {
+      const { location, clusterToken: token, bump } = placement.fill;
+      const from = storedAt(sim, locationName(location));
+      if (from !== undefined) pod.disk = restored(sim, pod, from, { to: name, token, bump: String(bump) });
     }
-    w.pods.push(pod);
+    sim.pods.push(pod);
     yield;
   }
   member.retry = false;
@@ -1221,26 +1248,26 @@ function* bringUp(w: Simulation, decision: Decision, place: Placement): Generato
 }
 
 function* seedVolume(
-  w: Simulation,
+  sim: Simulation,
   decision: Decision,
   step: Pick<StepOf<'Seed'>, 'member' | 'incarnation' | 'source' | 'clusterToken' | 'bump'>,
 ): Generator<void, Cause | undefined> {
-  const member = w.members.find(({ uid }) => uid === step.member.uid);
+  const member = sim.members.find(({ uid }) => uid === step.member.uid);
   if (member === undefined) return undefined;
   const name = incarnationName(member.name, step.incarnation);
   const memory = member.shape.medium === 'Memory';
   member.finalized = true;
   member.claimedPod = memory ? undefined : name;
   yield;
-  if (w.refusing !== undefined) return { reason: 'PodRefused', message: w.refusing };
-  if (!memory && !w.volumes.some((one) => one.name === name)) {
-    w.volumes.push(newVolume(w, decision, member, step.incarnation));
+  if (sim.podRejection !== undefined) return { reason: 'PodRefused', message: sim.podRejection };
+  if (!memory && !sim.volumes.some((one) => one.name === name)) {
+    sim.volumes.push(newVolume(sim, decision, member, step.incarnation));
     yield;
   }
   const pod = seedPodName(member.name, step.incarnation);
-  if (w.pods.some((one) => one.name === pod)) return undefined;
-  w.pods.push({
-    ...newPod(w, decision, member, '', ''),
+  if (sim.pods.some((one) => one.name === pod)) return undefined;
+  sim.pods.push({
+    ...newPod(sim, decision, member, '', ''),
     name: pod,
     seed: {
       source: step.source.from === 'survivor' ? step.source.volume : locationName(step.source.location),
@@ -1254,18 +1281,18 @@ function* seedVolume(
 }
 
 /** The cluster that receives the controller's requests, if etcd is reachable. */
-const reachedCluster = (w: Simulation, decision: Decision): SimEtcd | undefined =>
-  w.etcd.find(({ id }) => id === decision.clusterState.clusterID && !w.blind.etcd);
+const reachedCluster = (sim: Simulation, decision: Decision): SimEtcd | undefined =>
+  sim.etcd.find(({ id }) => id === decision.clusterState.clusterID && !sim.unreadable.etcd);
 
 /** etcd's own check before it changes its member list: a majority of the new voters must be connected. */
-const keepsQuorum = (w: Simulation, etcd: SimEtcd, members: readonly EtcdMember[]): boolean => {
-  const alive = new Set(runningMembers(w, etcd).map(({ disk }) => disk.memberID));
+const keepsQuorum = (sim: Simulation, etcd: SimEtcd, members: readonly EtcdMember[]): boolean => {
+  const alive = new Set(runningMembers(sim, etcd).map(({ disk }) => disk.memberID));
   const voters = members.filter(({ isLearner }) => !isLearner);
   return voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
 /** Executes the step one effect at a time. The controller may crash at any `yield`. */
-function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefined> {
+function* executeStep(sim: Simulation, decision: Decision): Generator<void, Cause | undefined> {
   const { step, clusterState } = decision;
   switch (step.do) {
     case 'Wait':
@@ -1273,96 +1300,96 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'Settled':
       return undefined;
     case 'RecordAttempt':
-      changeQuorum(w, decision, {
+      changeQuorum(sim, decision, {
         phase: 'Bootstrapping',
         bootstrap: {
           attempt: step.attempt,
           token: `${clusterState.quorum?.controllerUID}-${step.attempt}`,
-          startedAt: new Date(w.now).toISOString(),
-          members: step.members.map((name) => ({ name, incarnation: drawToken(w) })),
+          startedAt: new Date(sim.now).toISOString(),
+          members: step.members.map((name) => ({ name, incarnation: nextToken(sim) })),
         },
       });
       return undefined;
     case 'AbandonAttempt': {
       const bootstrap = clusterState.quorum?.status.bootstrap;
-      if (bootstrap !== undefined) changeQuorum(w, decision, { bootstrap: { ...bootstrap, abandoned: step.why } });
+      if (bootstrap !== undefined) changeQuorum(sim, decision, { bootstrap: { ...bootstrap, abandoned: step.why } });
       return undefined;
     }
     case 'ClearAttempt':
     case 'DeleteEarly':
     case 'Retire':
       for (const pod of step.pods) {
-        deletePod(w, pod);
+        deletePod(sim, pod);
         yield;
       }
       for (const volume of step.volumes) {
-        if (step.do === 'Retire' && step.keep === true) letGo(w, volume);
-        else deleteVolume(w, volume);
+        if (step.do === 'Retire' && step.keep === true) retainVolume(sim, volume);
+        else deleteVolume(sim, volume);
         yield;
       }
       return undefined;
     case 'BringUp': {
-      let fault: Cause | undefined;
-      for (const place of step.places) fault = (yield* bringUp(w, decision, place)) ?? fault;
-      return fault;
+      let stepError: Cause | undefined;
+      for (const placement of step.places) stepError = (yield* bringUp(sim, decision, placement)) ?? stepError;
+      return stepError;
     }
     case 'RecordClusterID':
-      changeQuorum(w, decision, { clusterID: step.clusterID });
+      changeQuorum(sim, decision, { clusterID: step.clusterID });
       return undefined;
     case 'SnapshotOldMembers':
-      w.firstSnapshot = {};
+      sim.firstSnapshot = {};
       return undefined;
     case 'BeginTakeover': {
       const { clusterID, oldMembers } = step;
-      const since = new Date(w.now).toISOString();
-      changeQuorum(w, decision, {
+      const since = new Date(sim.now).toISOString();
+      changeQuorum(sim, decision, {
         clusterID,
         takingOver: { clusterID, since, size: oldMembers.length, oldMembers: [...oldMembers] },
       });
       return undefined;
     }
     case 'ForgetRecord':
-      writeQuorum(w, decision, {});
+      writeQuorum(sim, decision, {});
       return undefined;
     case 'Adopt':
-      for (const pod of w.pods) {
+      for (const pod of sim.pods) {
         if (pod.deleting) continue;
         pod.controllerUID = step.clusterUID;
         yield;
       }
-      for (const member of w.members) {
+      for (const member of sim.members) {
         if (member.deleting) continue;
         const slot = clusterState.slots.find((one) => one.member.uid === member.uid);
         if (!member.finalized) {
-          if (slot?.incarnation === undefined || !isStanding(slot)) continue;
+          if (slot?.incarnation === undefined || !hasPodOrVolume(slot)) continue;
           member.claimedPod = incarnationName(member.name, slot.incarnation);
         }
         member.finalized = true;
         member.firstClusterUID = step.clusterUID;
         yield;
       }
-      for (const volume of w.volumes) volume.clusterUID = step.clusterUID;
-      if (w.budget !== undefined) w.budget.controllerUID = step.clusterUID;
+      for (const volume of sim.volumes) volume.clusterUID = step.clusterUID;
+      if (sim.budget !== undefined) sim.budget.controllerUID = step.clusterUID;
       yield;
-      changeQuorum(w, decision, { clusterUID: step.clusterUID });
+      changeQuorum(sim, decision, { clusterUID: step.clusterUID });
       return undefined;
     case 'Configure':
       for (const { uid, config } of step.pods) {
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) pod.config = config;
         yield;
       }
       return undefined;
     case 'OpenToClients':
       for (const { uid, container, clusterID, memberID, revision, volume: name } of step.pods) {
-        const volume = w.volumes.find((one) => one.name === name);
+        const volume = sim.volumes.find((one) => one.name === name);
         if (volume !== undefined) {
           volume.clusterID = clusterID;
           volume.memberID = memberID;
           volume.floor = volume.floor !== undefined && volume.floor > revision ? volume.floor : revision;
           yield;
         }
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) {
           pod.voterRole = true;
           pod.verified = container;
@@ -1372,11 +1399,11 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       return undefined;
     case 'CloseToClients':
       for (const { uid } of step.pods) {
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) {
           pod.voterRole = false;
           pod.verified = undefined;
-          raiseFloor(w, pod.name);
+          raiseFloor(sim, pod.name);
         }
         yield;
       }
@@ -1387,107 +1414,107 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'StopWrongData': {
       const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);
       const status = slot === undefined ? undefined : memberStatus(clusterState, slot);
-      if (status !== undefined) writeMember(w, step.member.uid, status);
+      if (status !== undefined) writeMember(sim, step.member.uid, status);
       yield;
-      deletePod(w, step.pod);
+      deletePod(sim, step.pod);
       return undefined;
     }
     case 'DeletePods':
       if (step.repair !== undefined) {
-        changeQuorum(w, decision, { repairs: withRepair(clusterState, step.repair.member, step.repair.cause) });
+        changeQuorum(sim, decision, { repairs: withRepair(clusterState, step.repair.member, step.repair.cause) });
         yield;
       }
       if (step.reason === 'RollingOut' && clusterState.quorum?.status.phase !== 'Updating') {
-        changeQuorum(w, decision, {});
+        changeQuorum(sim, decision, {});
         yield;
       }
       for (const pod of step.pods) {
-        raiseFloor(w, pod.name);
-        deletePod(w, pod);
+        raiseFloor(sim, pod.name);
+        deletePod(sim, pod);
         yield;
       }
       return undefined;
     case 'SetBudget':
-      w.writes.budget += 1;
-      if (w.quorum !== undefined) {
+      sim.writes.budget += 1;
+      if (sim.quorum !== undefined) {
         const refs =
           step.minAvailable === undefined
             ? []
             : [{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: CLUSTER }];
-        w.quorum.spec = { ...w.quorum.spec, resourceRefs: refs };
+        sim.quorum.spec = { ...sim.quorum.spec, resourceRefs: refs };
         yield;
       }
-      w.budget =
+      sim.budget =
         step.minAvailable === undefined
           ? undefined
           : {
-              uid: w.budget?.uid ?? draw(w, 'budget'),
+              uid: sim.budget?.uid ?? nextID(sim, 'budget'),
               minAvailable: step.minAvailable,
               controllerUID: clusterState.quorum?.controllerUID,
               alwaysEvictUnhealthy: step.alwaysEvictUnhealthy,
             };
       return undefined;
     case 'BeginOperation':
-      changeQuorum(w, decision, begun(w, clusterState, step));
+      changeQuorum(sim, decision, buildOperationStatus(sim, clusterState, step));
       return undefined;
     case 'MakeVolumeEarly': {
-      const member = w.members.find(({ name }) => name === step.member);
+      const member = sim.members.find(({ name }) => name === step.member);
       if (member === undefined) return undefined;
-      const madeWith = volumeRecord(memberSpec(member.shape));
-      w.early.push({ ...newVolume(w, decision, member, drawToken(w)), madeWith });
+      const createdWith = volumeRecord(memberSpec(member.shape));
+      sim.early.push({ ...newVolume(sim, decision, member, nextToken(sim)), createdWith });
       return undefined;
     }
     case 'AddLearner': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       if (etcd === undefined || etcd.leader === undefined)
         return { reason: 'ClusterUnreachable', message: 'no leader' };
       // etcd returns PeerURLExists, which the controller treats as success because an earlier call added the member.
       if (etcd.members.some(({ peerURLs }) => peerURLs.includes(step.peerURL))) return undefined;
       if (etcd.members.some(({ isLearner }) => isLearner))
         return { reason: 'EtcdRefused', message: 'too many learner members in cluster' };
-      const alive = new Set(runningMembers(w, etcd).map(({ disk }) => disk.memberID));
+      const alive = new Set(runningMembers(sim, etcd).map(({ disk }) => disk.memberID));
       if (votersOf(etcd).some(({ id }) => !alive.has(id)))
         return { reason: 'EtcdRefused', message: 'unhealthy cluster' };
       const id = hash(`${etcd.id}|${step.peerURL}`);
       etcd.members = [...etcd.members, { id, name: '', peerURLs: [step.peerURL], clientURLs: [], isLearner: true }];
-      appendEntry(w, etcd);
+      appendEntry(sim, etcd);
       yield;
       return undefined;
     }
     case 'CommitEntry': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       if (etcd?.leader === undefined) return { reason: 'ClusterUnreachable', message: 'no leader' };
       const line = etcd.members.find(({ id }) => id === step.memberID);
       if (line?.isLearner !== false)
         throw new Violation(`CommitEntry updates member ${step.memberID}, which is not a voter`);
-      appendEntry(w, etcd);
+      appendEntry(sim, etcd);
       return undefined;
     }
     case 'Promote': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       if (etcd === undefined) return { reason: 'ClusterUnreachable', message: 'no leader' };
-      const inSync = runningMembers(w, etcd).some(
+      const inSync = runningMembers(sim, etcd).some(
         ({ disk }) => disk.memberID === step.memberID && disk.revision === etcd.revision,
       );
       const members = etcd.members.map((member) =>
         member.id === step.memberID ? { ...member, isLearner: false } : member,
       );
-      if (etcd.leader === undefined || !inSync || !keepsQuorum(w, etcd, members))
+      if (etcd.leader === undefined || !inSync || !keepsQuorum(sim, etcd, members))
         return { reason: 'EtcdRefused', message: 'not ready' };
       etcd.members = members;
-      appendEntry(w, etcd);
+      appendEntry(sim, etcd);
       yield;
-      const volume = volumeOf(w, step.target);
+      const volume = volumeOf(sim, step.target);
       if (volume !== undefined) Object.assign(volume, { clusterID: etcd.id, memberID: step.memberID });
       return undefined;
     }
     case 'MoveLeader': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       if (etcd !== undefined) etcd.leader = step.to;
       return undefined;
     }
     case 'Downgrade': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       if (etcd?.leader === undefined) return { reason: 'ClusterUnreachable', message: 'no leader' };
       const target = minorNumber(step.target);
       if (step.action === 'enable' && etcd.minor !== target + 1)
@@ -1496,44 +1523,48 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       return undefined;
     }
     case 'RemoveMember': {
-      const etcd = reachedCluster(w, decision);
+      const etcd = reachedCluster(sim, decision);
       const members = etcd?.members.filter(({ id }) => id !== step.memberID) ?? [];
-      if (etcd === undefined || etcd.leader === undefined || !keepsQuorum(w, etcd, members)) {
+      if (etcd === undefined || etcd.leader === undefined || !keepsQuorum(sim, etcd, members)) {
         return { reason: 'EtcdRefused', message: 'unhealthy cluster' };
       }
       etcd.members = members;
-      appendEntry(w, etcd);
+      appendEntry(sim, etcd);
       return undefined;
     }
     case 'EndOperation': {
       for (const pod of step.pods) {
-        deletePod(w, pod);
+        deletePod(sim, pod);
         yield;
       }
       for (const volume of step.volumes) {
-        deleteVolume(w, volume);
+        deleteVolume(sim, volume);
         yield;
       }
-      const member = w.members.find(({ name }) => name === step.target);
+      const member = sim.members.find(({ name }) => name === step.target);
       if (member !== undefined && isEmptied(step)) {
-        writeMember(w, member.uid, emptiedStatus(member, step.outcome, w.now));
+        writeMember(sim, member.uid, emptiedStatus(member, step.outcome, sim.now));
         yield;
       }
-      const after = classify(afterEnd(clusterState.observed, step));
-      writeQuorum(w, decision, reported(decision, after, step.next === undefined ? {} : begun(w, after, step.next)));
+      const after = classify(observedAfterEnd(clusterState.observed, step));
+      writeQuorum(
+        sim,
+        decision,
+        buildQuorumStatus(decision, after, step.next === undefined ? {} : buildOperationStatus(sim, after, step.next)),
+      );
       return undefined;
     }
     case 'WriteMetadata':
       for (const { uid, annotations, labels } of [...step.pods, ...step.volumes]) {
-        const thing = [...w.pods, ...w.volumes].find((one) => one.uid === uid);
+        const object = [...sim.pods, ...sim.volumes].find((one) => one.uid === uid);
         const member = labels[LABELS.member];
-        if (thing !== undefined && typeof member === 'string') thing.member = member;
+        if (object !== undefined && typeof member === 'string') object.member = member;
         if (Object.keys(annotations).length === 0) continue;
         const written = (key: string): string => annotations[key] ?? '';
-        if (thing !== undefined) thing.metadata = written(ANNOTATIONS.metadata);
-        if (thing !== undefined && 'templateHash' in thing) {
-          thing.templateHash = written(ANNOTATIONS.template);
-          thing.restartHash = written(ANNOTATIONS.restart);
+        if (object !== undefined) object.metadata = written(ANNOTATIONS.metadata);
+        if (object !== undefined && 'templateHash' in object) {
+          object.templateHash = written(ANNOTATIONS.template);
+          object.restartHash = written(ANNOTATIONS.restart);
         }
         yield;
       }
@@ -1545,22 +1576,22 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       // Alarms and EtcdDefrags are not simulated. The tests in test/controllers cover them with the fake etcd.
       return undefined;
     case 'BeginRecovery':
-      w.givenUp = [...w.givenUp, step.clusterID];
-      changeQuorum(w, decision, {
+      sim.abandoned = [...sim.abandoned, step.clusterID];
+      changeQuorum(sim, decision, {
         operation: {
-          id: draw(w, 'op'),
+          id: nextID(sim, 'op'),
           kind: 'RecoverQuorum',
           target: step.target,
           step: step.stored === undefined ? 'fencing' : 'filling',
-          since: new Date(w.now).toISOString(),
-          incarnation: drawToken(w),
-          recovery: recoveryBegun(step),
+          since: new Date(sim.now).toISOString(),
+          incarnation: nextToken(sim),
+          recovery: buildRecoveryOperation(step),
         },
       });
       return undefined;
     case 'Fence':
       for (const { uid } of step.pods) {
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
@@ -1569,65 +1600,65 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       const operation = clusterState.quorum?.status.operation;
       if (operation?.recovery === undefined) return undefined;
       const { revision } = step;
-      changeQuorum(w, decision, {
+      changeQuorum(sim, decision, {
         operation: {
           ...operation,
           step: step.to,
           recovery: {
             ...operation.recovery,
             ...(revision === undefined ? {} : { revision: String(revision) }),
-            ...(step.to === 'fencing' ? { fencedSince: new Date(w.now).toISOString() } : {}),
+            ...(step.to === 'fencing' ? { fencedSince: new Date(sim.now).toISOString() } : {}),
           },
         },
       });
       return undefined;
     }
     case 'Seed':
-      return yield* seedVolume(w, decision, step);
+      return yield* seedVolume(sim, decision, step);
     case 'CompleteRecovery': {
       const { operation, recovered = [], loss, ...status } = clusterState.quorum?.status ?? {};
       const { survivors: _, snapshots: __, furthest: ___, ...rest } = status;
       if (operation?.recovery === undefined) return undefined;
-      const entry = recoveryRecord(operation, operation.recovery, step, { now: w.now, lostAt: loss?.since });
-      writeQuorum(w, decision, { ...rest, clusterID: step.clusterID, recovered: [...recovered, entry] });
+      const entry = recoveryRecord(operation, operation.recovery, step, { now: sim.now, lostAt: loss?.since });
+      writeQuorum(sim, decision, { ...rest, clusterID: step.clusterID, recovered: [...recovered, entry] });
       return undefined;
     }
     case 'AbandonRecovery': {
       for (const { uid } of step.pods) {
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
       for (const volume of step.volumes) {
-        deleteVolume(w, volume);
+        deleteVolume(sim, volume);
         yield;
       }
       const { operation, ...rest } = quorumStatus(decision)?.status ?? clusterState.quorum?.status ?? {};
-      const member = w.members.find(({ name }) => name === operation?.target);
+      const member = sim.members.find(({ name }) => name === operation?.target);
       if (member !== undefined && operation !== undefined) {
         const token = replacedIncarnation(operation);
         member.claimedPod = token === undefined ? undefined : incarnationName(member.name, token);
       }
       yield;
-      w.givenUp = w.givenUp.filter((id) => id !== operation?.recovery?.clusterID);
-      writeQuorum(w, decision, rest);
+      sim.abandoned = sim.abandoned.filter((id) => id !== operation?.recovery?.clusterID);
+      writeQuorum(sim, decision, rest);
       return undefined;
     }
     case 'BeginRestore':
-      changeQuorum(w, decision, {
+      changeQuorum(sim, decision, {
         operation: {
-          id: draw(w, 'op'),
+          id: nextID(sim, 'op'),
           kind: 'Restore',
           target: step.target,
           step: 'filling',
-          since: new Date(w.now).toISOString(),
-          incarnation: drawToken(w),
+          since: new Date(sim.now).toISOString(),
+          incarnation: nextToken(sim),
           recovery: { source: step.uri, clusterID: '', revision: '0' },
         },
       });
       return undefined;
     case 'SeedFromSnapshot':
-      return yield* seedVolume(w, decision, {
+      return yield* seedVolume(sim, decision, {
         ...step,
         source: { from: 'snapshot', location: step.location },
         bump: REVISION_BUMP,
@@ -1636,44 +1667,44 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       const operation = clusterState.quorum?.status.operation;
       if (operation?.recovery === undefined) return undefined;
       const recovery = { ...operation.recovery, revision: String(step.revision) };
-      changeQuorum(w, decision, { operation: { ...operation, step: 'starting', recovery } });
+      changeQuorum(sim, decision, { operation: { ...operation, step: 'starting', recovery } });
       return undefined;
     }
     case 'CompleteRestore': {
       const { operation, ...rest } = clusterState.quorum?.status ?? {};
       if (operation?.recovery === undefined) return undefined;
       const { source: uri, revision: revisionBefore } = operation.recovery;
-      const at = new Date(w.now).toISOString();
+      const at = new Date(sim.now).toISOString();
       const restored = { at, uri, revisionBefore, revisionAfter: String(step.revision) };
-      writeQuorum(w, decision, { ...rest, clusterID: step.clusterID, restored });
+      writeQuorum(sim, decision, { ...rest, clusterID: step.clusterID, restored });
       return undefined;
     }
     case 'AbandonRestore': {
       const operation = clusterState.quorum?.status.operation;
       if (operation !== undefined && operation.step !== 'abandoned' && !step.done) {
-        changeQuorum(w, decision, { operation: { ...operation, step: 'abandoned' } });
+        changeQuorum(sim, decision, { operation: { ...operation, step: 'abandoned' } });
         yield;
       }
       for (const { uid } of step.pods) {
-        const pod = w.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((one) => one.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
       for (const volume of step.volumes) {
-        deleteVolume(w, volume);
+        deleteVolume(sim, volume);
         yield;
       }
       if (!step.done) return undefined;
-      const member = w.members.find(({ name }) => name === operation?.target);
+      const member = sim.members.find(({ name }) => name === operation?.target);
       if (member !== undefined) member.claimedPod = undefined;
       yield;
       const { operation: _gone, ...rest } = clusterState.quorum?.status ?? {};
-      writeQuorum(w, decision, rest);
+      writeQuorum(sim, decision, rest);
       return undefined;
     }
     case 'RetireLost':
       for (const volume of step.volumes) {
-        deleteVolume(w, volume);
+        deleteVolume(sim, volume);
         yield;
       }
       return undefined;
@@ -1691,7 +1722,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'GrowVolumes':
       return undefined;
     case 'BeginReturn':
-      changeQuorum(w, decision, {
+      changeQuorum(sim, decision, {
         phase: 'Resuming',
         clusterID: step.clusterID,
         clusterUID: step.clusterUID,
@@ -1699,54 +1730,54 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       });
       return undefined;
     case 'TakeBack':
-      for (const member of w.members) {
-        const volume = w.retained.find(
+      for (const member of sim.members) {
+        const volume = sim.retained.find(
           (one) => one.member === member.name && step.volumes.some(({ uid }) => uid === one.uid),
         );
         if (volume === undefined || member.deleting) continue;
-        Object.assign(member, { finalized: true, claimedPod: volume.name, firstClusterUID: w.quorum?.controllerUID });
+        Object.assign(member, { finalized: true, claimedPod: volume.name, firstClusterUID: sim.quorum?.controllerUID });
         yield;
       }
       for (const { uid } of step.volumes) {
-        const clusterUID = w.quorum?.status.clusterUID;
-        for (const { until: _, of: __, ...volume } of w.retained.filter((one) => one.uid === uid)) {
-          w.volumes.push({ ...volume, clusterUID });
+        const clusterUID = sim.quorum?.status.clusterUID;
+        for (const { until: _, of: __, ...volume } of sim.retained.filter((one) => one.uid === uid)) {
+          sim.volumes.push({ ...volume, clusterUID });
         }
-        w.retained = w.retained.filter((one) => one.uid !== uid);
+        sim.retained = sim.retained.filter((one) => one.uid !== uid);
         yield;
       }
-      changeQuorum(w, decision, { phase: 'Resuming', returning: undefined } as unknown as EtcdQuorumStatus);
+      changeQuorum(sim, decision, { phase: 'Resuming', returning: undefined } as unknown as EtcdQuorumStatus);
       return undefined;
     case 'DeleteExpired':
-      w.retained = w.retained.filter((volume) => !step.volumes.some(({ uid }) => uid === volume.uid));
+      sim.retained = sim.retained.filter((volume) => !step.volumes.some(({ uid }) => uid === volume.uid));
       return undefined;
     case 'LetGo':
       for (const { uid } of step.members) {
-        const member = w.members.find((one) => one.uid === uid);
+        const member = sim.members.find((one) => one.uid === uid);
         if (member === undefined) continue;
         member.finalized = false;
-        if (member.deleting) w.members = w.members.filter((one) => one !== member);
+        if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
         yield;
       }
       return undefined;
     case 'Teardown':
       for (const pod of step.pods) {
-        deletePod(w, pod);
+        deletePod(sim, pod);
         yield;
       }
       for (const { uid, retain } of step.volumes) {
-        const volume = w.volumes.find((one) => one.uid === uid);
-        if (volume !== undefined && retain !== undefined) letGo(w, volume, retain);
-        else if (volume !== undefined) deleteVolume(w, volume);
+        const volume = sim.volumes.find((one) => one.uid === uid);
+        if (volume !== undefined && retain !== undefined) retainVolume(sim, volume, retain);
+        else if (volume !== undefined) deleteVolume(sim, volume);
         yield;
       }
-      if (step.budget !== undefined) w.budget = undefined;
+      if (step.budget !== undefined) sim.budget = undefined;
       for (const { uid, behind } of step.release) {
-        const member = w.members.find((one) => one.uid === uid);
-        const left = [...w.pods, ...w.volumes].filter((thing) => thing.member === member?.name);
-        if (member === undefined || !left.every((thing) => thing.deleting && behind.includes(thing.uid))) continue;
+        const member = sim.members.find((one) => one.uid === uid);
+        const left = [...sim.pods, ...sim.volumes].filter((object) => object.member === member?.name);
+        if (member === undefined || !left.every((object) => object.deleting && behind.includes(object.uid))) continue;
         member.finalized = false;
-        if (member.deleting) w.members = w.members.filter((one) => one !== member);
+        if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
         yield;
       }
       return undefined;
@@ -1767,79 +1798,83 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
 const GATHER_MS = 5_000;
 const isIdle = (step: Step): boolean => step.do === 'Wait' || step.do === 'AskHuman' || step.do === 'Settled';
 
-function* record(w: Simulation, decision: Decision, fault: Cause | undefined): Generator<void, void> {
+function* record(sim: Simulation, decision: Decision, stepError: Cause | undefined): Generator<void, void> {
   const { clusterState } = decision;
   for (const slot of clusterState.slots) {
     const status = memberStatus(clusterState, slot);
     if (status === undefined) continue;
-    writeMember(w, slot.member.uid, status);
+    writeMember(sim, slot.member.uid, status);
     yield;
   }
-  const due = quorumStatus(decision, fault);
-  if (due === undefined || (!due.urgent && w.now % GATHER_MS !== 0)) return;
-  writeQuorum(w, decision, due.status);
+  const due = quorumStatus(decision, stepError);
+  if (due === undefined || (!due.urgent && sim.now % GATHER_MS !== 0)) return;
+  writeQuorum(sim, decision, due.status);
 }
 
-export type Pass = { readonly decision: Decision; readonly fault: Cause | undefined; readonly died: boolean };
+export type ReconcileResult = {
+  readonly decision: Decision;
+  readonly stepError: Cause | undefined;
+  readonly crashed: boolean;
+};
 
 /**
  * Plans and validates steps. Only the model checker substitutes another planner, to show that it detects broken rules.
  */
 export type Planner = {
   readonly decide: (observed: Observed) => Decision;
-  readonly veto: (...of: Parameters<typeof brokenInvariant>) => string | undefined;
+  readonly validate: (...of: Parameters<typeof findViolation>) => string | undefined;
 };
-export const REAL_PLANNER: Planner = { decide: plan, veto: brokenInvariant };
+export const REAL_PLANNER: Planner = { decide: plan, validate: findViolation };
 
 /**
  * Runs one reconcile, crashing after the given number of effects. `observed` may be stale, as with a lagging cache or a
  * previous leader.
  */
-export const pass = (
-  w: Simulation,
-  life = Number.POSITIVE_INFINITY,
-  observed: Observed = observe(w),
+export const reconcile = (
+  sim: Simulation,
+  crashAfter = Number.POSITIVE_INFINITY,
+  observed: Observed = observe(sim),
   planner: Planner = REAL_PLANNER,
-): Pass => {
+): ReconcileResult => {
   const decision = planner.decide(observed);
   for (const { pod, identity } of decision.clusterState.occupied) {
-    if (pod?.etcd.known === true && identity.is === 'proven') w.revisions[pod.name] = pod.etcd.value.revision;
+    if (pod?.etcd.known === true && identity.is === 'proven') sim.revisions[pod.name] = pod.etcd.value.revision;
   }
-  const violation = planner.veto(decision.clusterState, decision.step);
+  const violation = planner.validate(decision.clusterState, decision.step);
   if (violation !== undefined) throw new Violation(`${decision.step.do} violates an invariant: ${violation}`);
-  let left = life;
+  let left = crashAfter;
   const drain = <T>(effects: Generator<void, T>): { done: boolean; value: T | undefined } => {
     for (;;) {
       if (left <= 0) return { done: false, value: undefined };
       const { done, value } = effects.next();
-      check(w);
+      assertSafeState(sim);
       if (done === true) return { done: true, value };
       left -= 1;
     }
   };
-  const acted = drain(act(w, decision));
-  if (!acted.done) w.revisions = {};
-  if (!acted.done) return { decision, fault: undefined, died: true };
-  const fault = acted.value;
-  if (isIdle(decision.step) || fault !== undefined) {
-    if (!drain(record(w, decision, fault)).done) return { decision, fault, died: true };
+  const acted = drain(executeStep(sim, decision));
+  if (!acted.done) sim.revisions = {};
+  if (!acted.done) return { decision, stepError: undefined, crashed: true };
+  const stepError = acted.value;
+  if (isIdle(decision.step) || stepError !== undefined) {
+    if (!drain(record(sim, decision, stepError)).done) return { decision, stepError, crashed: true };
   }
-  if (isIdle(decision.step)) checkServing(w);
-  return { decision, fault, died: false };
+  if (isIdle(decision.step)) checkServing(sim);
+  return { decision, stepError, crashed: false };
 };
 
 // Forbidden states
 
-export const check = (w: Simulation): void => {
-  const ours = w.etcd.filter(({ foreign }) => !foreign);
-  const led = ours.filter((etcd) => hasQuorum(w, etcd));
-  if (led.length > 1 && !w.slow)
+export const assertSafeState = (sim: Simulation): void => {
+  const ours = sim.etcd.filter(({ foreign }) => !foreign);
+  const led = ours.filter((etcd) => hasQuorum(sim, etcd));
+  if (led.length > 1 && !sim.slow)
     throw new Violation(`two clusters have a leader: ${led.map(({ id }) => id).join(', ')}`);
-  const serving = new Set(w.served.filter((id) => !w.givenUp.includes(id)));
-  if (serving.size > 1) throw new Violation(`two clusters accepted writes: ${w.served.join(', ')}`);
-  for (const id of w.givenUp) {
-    const etcd = w.etcd.find((one) => one.id === id);
-    if (etcd !== undefined && serving.size > 0 && runningMembers(w, etcd).length > 0) {
+  const serving = new Set(sim.served.filter((id) => !sim.abandoned.includes(id)));
+  if (serving.size > 1) throw new Violation(`two clusters accepted writes: ${sim.served.join(', ')}`);
+  for (const id of sim.abandoned) {
+    const etcd = sim.etcd.find((one) => one.id === id);
+    if (etcd !== undefined && serving.size > 0 && runningMembers(sim, etcd).length > 0) {
       throw new Violation(`a member of ${id} is running alongside the cluster that replaced it`);
     }
   }
@@ -1848,19 +1883,19 @@ export const check = (w: Simulation): void => {
     if (learners > 1) throw new Violation(`${learners} learners`);
   }
   const tokens = new Set(
-    w.pods
+    sim.pods
       .filter(({ config }) => setting(config, 'initial-cluster-state') === 'new')
       .map(({ config }) => setting(config, 'initial-cluster')),
   );
-  if (tokens.size > 1 && !w.slow) throw new Violation('Pods of two attempts exist at the same time');
+  if (tokens.size > 1 && !sim.slow) throw new Violation('Pods of two attempts exist at the same time');
 };
 
 /** Throws if clients can reach a member with foreign data or an unlocked configuration once the controller is idle. */
-const checkServing = (w: Simulation): void => {
-  for (const pod of w.pods) {
-    if (!pod.voterRole || !runs(pod) || pod.verified !== pod.container.id) continue;
-    const disk = diskOf(w, pod);
-    const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
+const checkServing = (sim: Simulation): void => {
+  for (const pod of sim.pods) {
+    if (!pod.voterRole || !isRunning(pod) || pod.verified !== pod.container.id) continue;
+    const disk = diskOf(sim, pod);
+    const etcd = sim.etcd.find(({ id }) => id === disk?.clusterID);
     if (etcd?.foreign === true) throw new Violation(`${pod.name} serves foreign data`);
     if (!isLocked(pod.config)) throw new Violation(`${pod.name} serves without being locked`);
   }
@@ -1872,16 +1907,16 @@ const checkServing = (w: Simulation): void => {
  * The entire state without clocks and counters. Two simulations with the same fingerprint behave identically from then
  * on.
  */
-export const fingerprint = (w: Simulation): string =>
+export const fingerprint = (sim: Simulation): string =>
   JSON.stringify(
     {
-      ...w,
+      ...sim,
       now: 0,
       writes: 0,
       draws: 0,
       revisions: 0,
-      quorum: w.quorum === undefined ? undefined : { ...w.quorum, version: 0 },
-      pods: w.pods.map((pod) => ({
+      quorum: sim.quorum === undefined ? undefined : { ...sim.quorum, version: 0 },
+      pods: sim.pods.map((pod) => ({
         ...pod,
         verified: pod.verified !== undefined && pod.verified === pod.container.id,
         container: { running: pod.container.running, started: pod.container.id !== undefined },
@@ -1893,33 +1928,33 @@ export const fingerprint = (w: Simulation): string =>
         : value,
   );
 
-export type Line = { readonly rule: string; readonly step: Step; readonly fault: Cause | undefined };
+export type Line = { readonly rule: string; readonly step: Step; readonly stepError: Cause | undefined };
 
 /**
  * Runs until the state stops changing. Kubernetes, Crossplane and etcd act only while the controller is idle. Throws a
  * {@link Violation} if the controller repeats a step that has no effect, or if the run does not terminate.
  */
 export const run = (
-  w: Simulation,
+  sim: Simulation,
   options: { passes?: number; each?: (line: Line) => void; until?: (step: Step) => boolean } = {},
 ): Decision => {
   let quiet = 0;
   let repeated = 0;
   const recent: string[] = [];
   for (let i = 0; i < (options.passes ?? 400); i += 1) {
-    const before = fingerprint(w);
-    const { decision, fault } = pass(w);
-    options.each?.({ rule: decision.rule, step: decision.step, fault });
+    const before = fingerprint(sim);
+    const { decision, stepError } = reconcile(sim);
+    options.each?.({ rule: decision.rule, step: decision.step, stepError });
     if (options.until?.(decision.step) === true) return decision;
     recent.push(`${decision.rule}: ${decision.step.do} ${decision.sketch}`);
-    const changed = fingerprint(w) !== before;
-    if (!isIdle(decision.step) && fault === undefined) {
+    const changed = fingerprint(sim) !== before;
+    if (!isIdle(decision.step) && stepError === undefined) {
       repeated = changed ? 0 : repeated + 1;
       if (repeated > 2) throw new Violation(`livelock: ${recent.slice(-3).join('\n')}`);
       continue;
     }
-    turn(w);
-    quiet = changed || fingerprint(w) !== before ? 0 : quiet + 1;
+    turn(sim);
+    quiet = changed || fingerprint(sim) !== before ? 0 : quiet + 1;
     if (quiet >= 6) return decision;
   }
   throw new Violation(`the run does not terminate:\n${recent.slice(-12).join('\n')}`);
@@ -1927,46 +1962,46 @@ export const run = (
 
 // Scenario events
 
-export const applyCluster = (w: Simulation, replicas = 3, shape: Partial<Shape> = {}): void => {
-  if (w.etcdCluster !== undefined) {
-    w.etcdCluster.replicas = replicas;
-    w.etcdCluster.shape = { ...w.etcdCluster.shape, ...shape };
+export const applyCluster = (sim: Simulation, replicas = 3, shape: Partial<Shape> = {}): void => {
+  if (sim.etcdCluster !== undefined) {
+    sim.etcdCluster.replicas = replicas;
+    sim.etcdCluster.shape = { ...sim.etcdCluster.shape, ...shape };
     return;
   }
-  w.etcdCluster = {
-    uid: draw(w, 'claim'),
+  sim.etcdCluster = {
+    uid: nextID(sim, 'claim'),
     deleting: false,
     clusterID: undefined,
     replicas,
-    shape: { ...SHAPE, ...shape },
+    shape: { ...DEFAULT_SHAPE, ...shape },
     recovery: undefined,
   };
   // An EtcdCluster that finds orphaned members adopts their cluster. Any other starts a new one.
-  if (!w.members.some(({ deleting, controllerUID }) => !deleting && controllerUID === undefined)) w.served = [];
+  if (!sim.members.some(({ deleting, controllerUID }) => !deleting && controllerUID === undefined)) sim.served = [];
 };
 
 /**
  * `swept`: the EtcdCluster is deleted with orphaning, but a late Crossplane reconcile restores the owner reference on
  * its composed objects.
  */
-export const deleteEtcdCluster = (w: Simulation, how: 'background' | 'foreground' | 'orphan' | 'swept'): void => {
-  if (w.etcdCluster === undefined) return;
-  if (how === 'foreground') w.etcdCluster.deleting = true;
-  if (how === 'background') w.etcdCluster = undefined;
+export const deleteEtcdCluster = (sim: Simulation, how: 'background' | 'foreground' | 'orphan' | 'swept'): void => {
+  if (sim.etcdCluster === undefined) return;
+  if (how === 'foreground') sim.etcdCluster.deleting = true;
+  if (how === 'background') sim.etcdCluster = undefined;
   if (how !== 'orphan' && how !== 'swept') return;
-  const { uid } = w.etcdCluster ?? { uid: '' };
-  const composed = how === 'swept' ? [] : [...w.members, ...(w.quorum === undefined ? [] : [w.quorum])];
-  for (const thing of [...w.pods, ...composed, ...(w.budget === undefined ? [] : [w.budget])]) {
-    if (thing.controllerUID === uid) thing.controllerUID = undefined;
+  const { uid } = sim.etcdCluster ?? { uid: '' };
+  const composed = how === 'swept' ? [] : [...sim.members, ...(sim.quorum === undefined ? [] : [sim.quorum])];
+  for (const object of [...sim.pods, ...composed, ...(sim.budget === undefined ? [] : [sim.budget])]) {
+    if (object.controllerUID === uid) object.controllerUID = undefined;
   }
-  w.etcdCluster = undefined;
+  sim.etcdCluster = undefined;
 };
 
 /** Starts a cluster that this operator did not create: a StatefulSet `mydb` of the given size. */
-export const startOldCluster = (w: Simulation, size: number, version: string): void => {
+export const startOldCluster = (sim: Simulation, size: number, version: string): void => {
   const id = hash(`old|${version}`);
-  w.old = Array.from({ length: size }, (_, i) => `mydb-${i}`);
-  const members = w.old.map(
+  sim.old = Array.from({ length: size }, (_, i) => `mydb-${i}`);
+  const members = sim.old.map(
     (name): EtcdMember => ({
       id: hash(name),
       name,
@@ -1975,7 +2010,7 @@ export const startOldCluster = (w: Simulation, size: number, version: string): v
       isLearner: false,
     }),
   );
-  w.etcd.push({
+  sim.etcd.push({
     id,
     members,
     revision: 100n,
@@ -1985,16 +2020,16 @@ export const startOldCluster = (w: Simulation, size: number, version: string): v
     minor: minorNumber(version),
     downgradeTo: undefined,
   });
-  w.served = [id];
+  sim.served = [id];
   for (const { id: memberID, name } of members) {
-    w.pods.push({
+    sim.pods.push({
       name,
-      uid: draw(w, 'pod'),
+      uid: nextID(sim, 'pod'),
       member: '',
       incarnation: '',
       deleting: false,
       phase: 'Running',
-      createdAt: w.now,
+      createdAt: sim.now,
       controllerUID: undefined,
       voterRole: true,
       ready: true,
@@ -2007,11 +2042,11 @@ export const startOldCluster = (w: Simulation, size: number, version: string): v
       memory: true,
       disk: { directory: name, clusterID: id, memberID, revision: 100n },
       container: {
-        id: draw(w, 'containerd://c'),
+        id: nextID(sim, 'containerd://c'),
         running: true,
         restarts: 0,
         failures: 0,
-        startedAt: w.now,
+        startedAt: sim.now,
         exit: undefined,
       },
       lost: false,
@@ -2021,27 +2056,27 @@ export const startOldCluster = (w: Simulation, size: number, version: string): v
       awaitsEntry: false,
     });
   }
-  turnEtcd(w);
+  turnEtcd(sim);
 };
 
-export const podOf = (w: Simulation, member: string): SimPod | undefined =>
-  w.pods.filter((pod) => pod.member === member && !pod.deleting).at(-1);
-export const volumeOf = (w: Simulation, member: string): SimVolume | undefined =>
-  w.volumes.filter((volume) => volume.member === member && !volume.deleting).at(-1);
+export const podOf = (sim: Simulation, member: string): SimPod | undefined =>
+  sim.pods.filter((pod) => pod.member === member && !pod.deleting).at(-1);
+export const volumeOf = (sim: Simulation, member: string): SimVolume | undefined =>
+  sim.volumes.filter((volume) => volume.member === member && !volume.deleting).at(-1);
 
 /** Stops the container so that the kubelet restarts it. The caller may change its disk in between. */
-export const restartContainer = (w: Simulation, member: string): void => endContainer(podOf(w, member));
+export const restartContainer = (sim: Simulation, member: string): void => killContainer(podOf(sim, member));
 
 /**
  * Stops the container that uses the member's volume, even in a deleted Pod, so that data never changes under a running
  * etcd.
  */
-export const endOnVolume = (w: Simulation, member: string): void => {
-  const volume = volumeOf(w, member);
-  endContainer(volume === undefined ? podOf(w, member) : w.pods.find(({ name }) => name === volume.name));
+export const stopContainerOnVolume = (sim: Simulation, member: string): void => {
+  const volume = volumeOf(sim, member);
+  killContainer(volume === undefined ? podOf(sim, member) : sim.pods.find(({ name }) => name === volume.name));
 };
 
-const endContainer = (pod: SimPod | undefined): void => {
+const killContainer = (pod: SimPod | undefined): void => {
   if (pod?.container.running !== true) return;
   // The container had been running for a long time, so the kubelet resets its back-off.
   pod.container.failures = 0;
@@ -2049,12 +2084,12 @@ const endContainer = (pod: SimPod | undefined): void => {
 };
 
 /** Puts another cluster's data in the member's directory, as if the volume had been swapped. */
-export const foreignDisk = (w: Simulation, member: string): void => {
-  const volume = volumeOf(w, member);
+export const injectForeignDisk = (sim: Simulation, member: string): void => {
+  const volume = volumeOf(sim, member);
   if (volume === undefined) return;
   const id = 'f00d';
-  if (!w.etcd.some((etcd) => etcd.id === id)) {
-    w.etcd.push({
+  if (!sim.etcd.some((etcd) => etcd.id === id)) {
+    sim.etcd.push({
       id,
       members: [
         {
@@ -2068,7 +2103,7 @@ export const foreignDisk = (w: Simulation, member: string): void => {
       revision: 1_000n,
       leader: undefined,
       foreign: true,
-      minor: minorNumber(SHAPE.version),
+      minor: minorNumber(DEFAULT_SHAPE.version),
       downgradeTo: undefined,
       served: true,
     });

@@ -5,19 +5,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { randomFrom } from '../random.ts';
-import { play } from './runner.ts';
+import { runCommand } from './runner.ts';
 import { emptySimulation } from './simulate.ts';
 
 const SEEDS = 30;
 const EVENTS = 40;
 
-const playDay = (seed: number): string => {
+const runSeed = (seed: number): string => {
   const random = randomFrom(seed);
-  const upTo = (most: number): number => Math.floor(random() * (most + 1));
+  const upTo = (max: number): number => Math.floor(random() * (max + 1));
   const oneOf = (choices: readonly string[]): string => choices[upTo(choices.length - 1)] ?? '';
-  const w = emptySimulation();
-  const told: string[] = [];
-  const tell = (line: string): void => void told.push(`${line}: ${play(w, line)}`);
+  const sim = emptySimulation();
+  const transcript: string[] = [];
+  const runLine = (line: string): void => void transcript.push(`${line}: ${runCommand(sim, line)}`);
   const size = 1 + upTo(4);
   const event = (): string =>
     oneOf([
@@ -35,23 +35,24 @@ const playDay = (seed: number): string => {
       `die after=${upTo(3)}`,
     ]);
   try {
-    for (const line of [`old ${size}`, 'claim replicas=3', 'takeover consent', 'run until=BeginTakeover']) tell(line);
-    for (let i = 0; i < EVENTS; i += 1) tell(event());
-    for (const line of ['old starts', ...[0, 1, 2, 3].map((i) => `recover demo-${i}`)]) tell(line);
-    for (const line of ['claim replicas=3', 'takeover consent', 'run', 'turn 400', 'run']) tell(line);
-    const [old] = w.etcd;
-    assert.equal(w.quorum?.status.clusterID, old?.id);
+    for (const line of [`old ${size}`, 'claim replicas=3', 'takeover consent', 'run until=BeginTakeover'])
+      runLine(line);
+    for (let i = 0; i < EVENTS; i += 1) runLine(event());
+    for (const line of ['old starts', ...[0, 1, 2, 3].map((i) => `recover demo-${i}`)]) runLine(line);
+    for (const line of ['claim replicas=3', 'takeover consent', 'run', 'turn 400', 'run']) runLine(line);
+    const [old] = sim.etcd;
+    assert.equal(sim.quorum?.status.clusterID, old?.id);
     assert.equal(old?.members.filter(({ name }) => name.startsWith('demo-')).length, 3);
     assert.equal(old?.members.length, 3);
   } catch (error) {
-    throw new Error(`seed ${seed}:\n${told.join('\n')}`, { cause: error });
+    throw new Error(`seed ${seed}:\n${transcript.join('\n')}`, { cause: error });
   }
-  return told.join('\n');
+  return transcript.join('\n');
 };
 
 test('random faults and edits during a takeover neither bootstrap a second cluster nor block the takeover permanently', () => {
-  const told = Array.from({ length: SEEDS }, (_, seed) => playDay(seed)).join('\n');
+  const transcript = Array.from({ length: SEEDS }, (_, seed) => runSeed(seed)).join('\n');
   // Guards against a change to the events that would leave restarted or rolled-back takeovers untested.
   for (const step of ['RemoveOldMember', 'RemoveMember demo-', 'TakingOver: a new member joins once old member'])
-    assert.ok(told.includes(step), `no run reached ${step}`);
+    assert.ok(transcript.includes(step), `no run reached ${step}`);
 });

@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
-import { type Answer, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { type Definition, definitions } from './definitions.ts';
-import { tlsAcceptances, tlsChanges, tlsRefusals, tlsRefusedChanges } from './tls-claims.ts';
+import { invalidTlsChanges, invalidTlsSpecs, tlsChanges, validTlsSpecs } from './tls-specs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const API = '/apis/etcd-operator.cozystack.io/v1alpha2/namespaces/default';
@@ -18,26 +18,26 @@ const clusters = `${API}/etcdclusters`;
 type Spec = Record<string, unknown>;
 
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
-const cluster = (spec: Spec, name = `c${++numbered}`): { metadata: { name: string }; spec: Spec } & Spec => ({
+const cluster = (spec: Spec, name = `c${++counter}`): { metadata: { name: string }; spec: Spec } & Spec => ({
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
   kind: 'EtcdCluster',
   metadata: { name },
   spec: { version: '3.6.16', ...spec },
 });
 
-const create = (spec: Spec, name?: string): Promise<Answer> =>
+const create = (spec: Spec, name?: string): Promise<ApiResponse> =>
   server.request('POST', `${clusters}?fieldValidation=Strict`, cluster(spec, name));
 
 /** Creates an EtcdCluster with this status and then replaces its whole spec, so that no old field remains. */
-const changeWith = async (status: Spec, from: Spec, to: Spec): Promise<Answer> => {
+const changeWith = async (status: Spec, from: Spec, to: Spec): Promise<ApiResponse> => {
   const created = await create(from);
   assert.equal(created.code, 201, created.body.message);
   const wanted = cluster(to, created.body.metadata.name);
   const path = `${clusters}/${wanted.metadata.name}`;
   const reported = await server.request('PATCH', `${path}/status`, { status });
-  accepted(reported);
+  assertAccepted(reported);
   return server.request('PUT', path, {
     ...wanted,
     metadata: { ...wanted.metadata, resourceVersion: reported.body.metadata.resourceVersion },
@@ -45,16 +45,17 @@ const changeWith = async (status: Spec, from: Spec, to: Spec): Promise<Answer> =
 };
 
 /** Updates the spec of a bootstrapped cluster. */
-const change = (from: Spec, to: Spec): Promise<Answer> => changeWith({ clusterID: 'cdf818194e3a8c32' }, from, to);
+const change = (from: Spec, to: Spec): Promise<ApiResponse> => changeWith({ clusterID: 'cdf818194e3a8c32' }, from, to);
 
-const refused = (answer: Answer, field: string, words: string): void => {
-  assert.equal(answer.code, 422, `expected a validation error, got ${answer.code} ${answer.body.message ?? ''}`);
-  const causes: { field: string; message: string }[] = answer.body.details.causes;
-  const found = causes.some((cause) => cause.field === field && cause.message.includes(words));
-  assert.ok(found, `no cause on ${field} contains "${words}":\n${JSON.stringify(causes, null, 2)}`);
+const assertRejected = (response: ApiResponse, field: string, expected: string): void => {
+  assert.equal(response.code, 422, `expected a validation error, got ${response.code} ${response.body.message ?? ''}`);
+  const causes: { field: string; message: string }[] = response.body.details.causes;
+  const found = causes.some((cause) => cause.field === field && cause.message.includes(expected));
+  assert.ok(found, `no cause on ${field} contains "${expected}":\n${JSON.stringify(causes, null, 2)}`);
 };
 
-const accepted = (answer: Answer): void => assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
+const assertAccepted = (response: ApiResponse): void =>
+  assert.ok(response.code === 200 || response.code === 201, response.body.message);
 
 before(async () => {
   server = await startApiServer();
@@ -67,15 +68,15 @@ after(async () => {
 
 describe('defaults', () => {
   it('are minimal, because a policy can only fill in unset fields', async () => {
-    const answer = await create({});
-    accepted(answer);
-    assert.deepEqual(answer.body.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
+    const response = await create({});
+    assertAccepted(response);
+    assert.deepEqual(response.body.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
   });
 
   it('replace a null, because templates often write null for a missing value', async () => {
-    const answer = await create({ replicas: null, storage: null, progressDeadlineSeconds: null });
-    accepted(answer);
-    assert.deepEqual(answer.body.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
+    const response = await create({ replicas: null, storage: null, progressDeadlineSeconds: null });
+    assertAccepted(response);
+    assert.deepEqual(response.body.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
   });
 });
 
@@ -85,27 +86,27 @@ describe('names', () => {
     ['has a dot', 'etcd.prod', 'metadata.name', 'must start with a letter'],
     ['is longer than 55 characters', 'e'.repeat(56), 'metadata.name', 'than 55'],
   ];
-  for (const [what, name, field, words] of names) {
+  for (const [what, name, field, expected] of names) {
     it(`rejects a name that ${what}, because it is used in Service names, Pod names and label values`, async () => {
-      const answer = await create({}, name);
-      assert.equal(answer.code, 422);
-      assert.ok(answer.body.message.includes(words), answer.body.message);
+      const response = await create({}, name);
+      assert.equal(response.code, 422);
+      assert.ok(response.body.message.includes(expected), response.body.message);
       assert.ok(
-        answer.body.details.causes.some((cause: { field: string }) => ['<nil>', field].includes(cause.field)),
-        JSON.stringify(answer.body.details.causes),
+        response.body.details.causes.some((cause: { field: string }) => ['<nil>', field].includes(cause.field)),
+        JSON.stringify(response.body.details.causes),
       );
     });
   }
   for (const name of ['e', 'e'.repeat(55), 'kamaji-etcd-0']) {
-    it(`accepts the name ${name}`, async () => accepted(await create({}, name)));
+    it(`accepts the name ${name}`, async () => assertAccepted(await create({}, name)));
   }
 });
 
-const consent = { survivor: 'demo-2', clusterID: '9b42538', acceptDataLoss: true };
+const recovery = { survivor: 'demo-2', clusterID: '9b42538', acceptDataLoss: true };
 /**
  * Each case has one error: a description, the spec, the field in the API server's response, and part of the message.
  */
-const refusals: [string, Spec, string, string][] = [
+const invalidSpecs: [string, Spec, string, string][] = [
   [
     'a flag that the operator manages',
     { extraArgs: { 'log-level': 'debug', 'data-dir': '/tmp' } },
@@ -133,7 +134,7 @@ const refusals: [string, Spec, string, string][] = [
   ],
   [
     'a recovery that does not accept data loss',
-    { recovery: { ...consent, acceptDataLoss: false } },
+    { recovery: { ...recovery, acceptDataLoss: false } },
     'spec.recovery.acceptDataLoss',
     'must be true, because the most recent acknowledged writes may be lost',
   ],
@@ -145,7 +146,7 @@ const refusals: [string, Spec, string, string][] = [
   ],
   [
     'a recovery from a Pod instead of a member',
-    { recovery: { ...consent, survivor: 'demo-2-xk2p9' } },
+    { recovery: { ...recovery, survivor: 'demo-2-xk2p9' } },
     'spec.recovery.survivor',
     'must be the name of an EtcdMember',
   ],
@@ -157,7 +158,7 @@ const refusals: [string, Spec, string, string][] = [
   ],
   [
     'a recovery from a member and from a snapshot',
-    { recovery: { ...consent, snapshot: 'nightly' } },
+    { recovery: { ...recovery, snapshot: 'nightly' } },
     'spec.recovery',
     'exactly one of survivor, snapshot and source',
   ],
@@ -169,7 +170,7 @@ const refusals: [string, Spec, string, string][] = [
   ],
   [
     'a cluster ID that is not lowercase hex',
-    { recovery: { ...consent, clusterID: '0x9B42' } },
+    { recovery: { ...recovery, clusterID: '0x9B42' } },
     'spec.recovery.clusterID',
     'lowercase hex',
   ],
@@ -384,12 +385,12 @@ const refusals: [string, Spec, string, string][] = [
 describe('a new EtcdCluster', () => {
   for (const size of ['', ' 1Gi', '1gi', '1KB', '-1Gi', '1e', '1e100', '0x10', 'NaN', '1.2.3', '.', 'i']) {
     it(`is rejected with the size ${JSON.stringify(size)}, which is not a valid quantity`, async () =>
-      refused(await create({ storage: { size } }), 'spec.storage.size', 'should match'));
+      assertRejected(await create({ storage: { size } }), 'spec.storage.size', 'should match'));
   }
 
-  for (const [what, spec, field, words] of [...refusals, ...tlsRefusals]) {
+  for (const [what, spec, field, expected] of [...invalidSpecs, ...invalidTlsSpecs]) {
     it(`is rejected with ${what}, and the error identifies the field`, async () =>
-      refused(await create(spec), field, words));
+      assertRejected(await create(spec), field, expected));
   }
 
   for (const spec of [
@@ -399,15 +400,15 @@ describe('a new EtcdCluster', () => {
     { storage: { sizes: '1Gi' } },
   ]) {
     it(`is rejected with ${JSON.stringify(spec)}, because an unknown field would have no effect`, async () => {
-      const answer = await create(spec);
-      assert.equal(answer.code, 400, answer.body.message);
-      assert.match(answer.body.message, /unknown field "spec\./);
+      const response = await create(spec);
+      assert.equal(response.code, 400, response.body.message);
+      assert.match(response.body.message, /unknown field "spec\./);
     });
   }
 });
 
 const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'etcd' } } };
-const acceptances: [string, Spec][] = [
+const validSpecs: [string, Spec][] = [
   ['a paused cluster with persistent volumes', { replicas: 0 }],
   ['a default NetworkPolicy', { networkPolicy: {} }],
   [
@@ -527,12 +528,12 @@ const acceptances: [string, Spec][] = [
 ];
 
 describe('a valid EtcdCluster', () => {
-  for (const [what, spec] of [...acceptances, ...tlsAcceptances]) {
+  for (const [what, spec] of [...validSpecs, ...validTlsSpecs]) {
     it(`is accepted with ${what}, and no field is lost`, async () => {
-      const answer = await create(spec);
-      accepted(answer);
+      const response = await create(spec);
+      assertAccepted(response);
       // The API server may add defaults, but must not drop or change a field that was set.
-      assert.partialDeepStrictEqual(answer.body.spec, spec);
+      assert.partialDeepStrictEqual(response.body.spec, spec);
     });
   }
 });
@@ -541,7 +542,7 @@ describe('a valid EtcdCluster', () => {
  * A description, the specs before and after the change, the field in the API server's response, and part of the
  * message.
  */
-const refusedChanges: [string, Spec, Spec, string, string][] = [
+const invalidChanges: [string, Spec, Spec, string, string][] = [
   [
     'a smaller size',
     { storage: { size: '2Gi' } },
@@ -661,30 +662,30 @@ const changes: [string, Spec, Spec][] = [
 ];
 
 describe('an updated EtcdCluster', () => {
-  for (const [what, from, to, field, words] of [...refusedChanges, ...tlsRefusedChanges]) {
+  for (const [what, from, to, field, expected] of [...invalidChanges, ...invalidTlsChanges]) {
     it(`is rejected with ${what}, because running members cannot apply this change`, async () =>
-      refused(await change(from, to), field, words));
+      assertRejected(await change(from, to), field, expected));
   }
-  for (const [what, from, to, , words] of [...refusedChanges, ...tlsRefusedChanges]) {
+  for (const [what, from, to, , expected] of [...invalidChanges, ...invalidTlsChanges]) {
     // Not a transition rule: this spec is also rejected on creation.
-    if (words.startsWith('replicas=0')) continue;
+    if (expected.startsWith('replicas=0')) continue;
     it(`is accepted with ${what} before bootstrap, because it may correct a mistake`, async () =>
-      accepted(await changeWith({ phase: 'Bootstrapping' }, from, to)));
+      assertAccepted(await changeWith({ phase: 'Bootstrapping' }, from, to)));
   }
   for (const [what, from, to] of [...changes, ...tlsChanges]) {
-    it(`is accepted with ${what}`, async () => accepted(await change(from, to)));
+    it(`is accepted with ${what}`, async () => assertAccepted(await change(from, to)));
   }
 
   it('is accepted when Crossplane writes its own fields into the spec', async () => {
     const created = await create({ storage: { storageClassName: 'fast' } });
     const path = `${clusters}/${created.body.metadata.name}`;
-    accepted(
+    assertAccepted(
       await server.request('PATCH', path, { spec: { crossplane: { compositionRef: { name: 'etcd-operator' } } } }),
     );
     const bound = await server.request('PATCH', path, {
       spec: { crossplane: { resourceRefs: [{ apiVersion: 'v1', kind: 'Service', name: 'etcd' }] } },
     });
-    accepted(bound);
+    assertAccepted(bound);
     assert.equal(bound.body.spec.crossplane.resourceRefs[0].name, 'etcd');
   });
 });
@@ -703,11 +704,17 @@ describe('the medium of an operator-managed object', () => {
     it(`of kind ${kind} can change only before bootstrap, because members would lose their data afterwards`, async () => {
       const path = `${API}/${kind.toLowerCase()}s`;
       const object = { apiVersion: 'etcd-operator.cozystack.io/v1alpha2', kind, metadata: { name: 'medium-0' } };
-      accepted(await server.request('POST', path, { ...object, spec: specWith('') }));
-      accepted(await server.request('PATCH', `${path}/medium-0`, { spec: specWith('Memory') }));
-      accepted(await server.request('PATCH', `${path}/medium-0/status`, { status: { clusterID: 'cdf818194e3a8c32' } }));
+      assertAccepted(await server.request('POST', path, { ...object, spec: specWith('') }));
+      assertAccepted(await server.request('PATCH', `${path}/medium-0`, { spec: specWith('Memory') }));
+      assertAccepted(
+        await server.request('PATCH', `${path}/medium-0/status`, { status: { clusterID: 'cdf818194e3a8c32' } }),
+      );
       const late = await server.request('PATCH', `${path}/medium-0`, { spec: specWith('') });
-      refused(late, kind === 'EtcdQuorum' ? 'spec.medium' : 'spec.storage.medium', 'is immutable after bootstrap');
+      assertRejected(
+        late,
+        kind === 'EtcdQuorum' ? 'spec.medium' : 'spec.storage.medium',
+        'is immutable after bootstrap',
+      );
     });
   }
 });
@@ -742,13 +749,13 @@ describe('status', () => {
 
   it('keeps every field that the functions write, because an unknown field would block status updates by Crossplane', async () => {
     const created = await create({});
-    const answer = await server.request(
+    const response = await server.request(
       'PATCH',
       `${clusters}/${created.body.metadata.name}/status?fieldValidation=Strict`,
       { status: written },
     );
-    accepted(answer);
-    assert.deepEqual(answer.body.status, written);
+    assertAccepted(response);
+    assert.deepEqual(response.body.status, written);
   });
 
   it('accepts any values, because the status has no validation rules', async () => {
@@ -761,8 +768,8 @@ describe('status', () => {
       version: 'unknown',
     };
     const path = `${clusters}/${created.body.metadata.name}/status`;
-    accepted(await server.request('PATCH', path, { status: written }));
-    accepted(await server.request('PATCH', path, { status: odd }));
+    assertAccepted(await server.request('PATCH', path, { status: written }));
+    assertAccepted(await server.request('PATCH', path, { status: odd }));
   });
 
   it('kubectl lists all kinds by category, and only EtcdClusters by the short name', async () => {
@@ -794,7 +801,7 @@ describe('status', () => {
 
   it("kubectl shows members, version, leader and phase in addition to Crossplane's columns", async () => {
     const created = await create({}, 'shown');
-    accepted(await server.request('PATCH', `${clusters}/shown/status`, { status: written }));
+    assertAccepted(await server.request('PATCH', `${clusters}/shown/status`, { status: written }));
     const [head = '', row = ''] = (await server.kubectl('get', 'etcd', created.body.metadata.name)).trim().split('\n');
     assert.deepEqual(head.trim().split(/\s{2,}/), [
       'NAME',
@@ -815,7 +822,7 @@ describe('scale', () => {
   it('exposes replicas, ready members and the selector to kubectl scale and autoscalers', async () => {
     const created = await create({});
     const path = `${clusters}/${created.body.metadata.name}`;
-    accepted(await server.request('PATCH', `${path}/status`, { status: { readyMembers: 2, selector: 'a=b' } }));
+    assertAccepted(await server.request('PATCH', `${path}/status`, { status: { readyMembers: 2, selector: 'a=b' } }));
     const scale = await server.request('GET', `${path}/scale`);
     assert.deepEqual(scale.body.spec, { replicas: 3 });
     assert.deepEqual(scale.body.status, { replicas: 2, selector: 'a=b' });
@@ -841,7 +848,7 @@ describe('EtcdMembers and EtcdQuorums', () => {
   const member = (spec: Spec): Spec & { metadata: { name: string } } => ({
     apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
     kind: 'EtcdMember',
-    metadata: { name: `m${++numbered}` },
+    metadata: { name: `m${++counter}` },
     spec: {
       clusterName: 'etcd',
       version: '3.6.16',
@@ -850,7 +857,7 @@ describe('EtcdMembers and EtcdQuorums', () => {
       ...spec,
     },
   });
-  const createMember = (spec: Spec): Promise<Answer> =>
+  const createMember = (spec: Spec): Promise<ApiResponse> =>
     server.request('POST', `${API}/etcdmembers?fieldValidation=Strict`, member(spec));
 
   it("preserve unknown fields in a member's template, because the controller creates the Pod from it", async () => {
@@ -858,15 +865,15 @@ describe('EtcdMembers and EtcdQuorums', () => {
       metadata: { labels: { a: 'b' }, annotations: { c: 'd' } },
       spec: { containers: [{ name: 'etcd', image: 'etcd', futureField: { deep: [1] } }], volumes: [] },
     };
-    const answer = await createMember({ template });
-    accepted(answer);
-    assert.deepEqual(answer.body.spec.template, template);
+    const response = await createMember({ template });
+    assertAccepted(response);
+    assert.deepEqual(response.body.spec.template, template);
   });
 
   it("reject a change of a member's cluster, because its data cannot move", async () => {
     const created = await createMember({});
     const path = `${API}/etcdmembers/${created.body.metadata.name}`;
-    refused(
+    assertRejected(
       await server.request('PATCH', path, { spec: { clusterName: 'other' } }),
       'spec',
       'clusterName is immutable',
@@ -875,13 +882,13 @@ describe('EtcdMembers and EtcdQuorums', () => {
 
   it('preserve all fields of an EtcdMember that cozystack/etcd-operator created before its CRD was replaced', async () => {
     const definition = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/etcdmembers.etcd-operator.cozystack.io';
-    const schemaOf = ({ body }: Answer) => body.spec.versions[0].schema;
+    const schemaOf = ({ body }: ApiResponse) => body.spec.versions[0].schema;
     const now = await server.request('GET', definition);
     const ours = structuredClone(schemaOf(now));
     const replaceSchema = async (schema: unknown): Promise<void> => {
       const { body } = await server.request('GET', definition);
       body.spec.versions[0].schema = schema;
-      accepted(await server.request('PUT', definition, body));
+      assertAccepted(await server.request('PUT', definition, body));
     };
     await replaceSchema({ openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } });
     const spec = {
@@ -908,36 +915,36 @@ describe('EtcdMembers and EtcdQuorums', () => {
 
     const path = `${API}/etcdmembers/${foreign.metadata.name}`;
     const written = await server.request('PATCH', path, { metadata: { finalizers: ['example.com/held'] } });
-    accepted(written);
+    assertAccepted(written);
     assert.deepEqual(written.body.spec, spec);
-    accepted(await server.request('PATCH', path, { metadata: { finalizers: null } }));
+    assertAccepted(await server.request('PATCH', path, { metadata: { finalizers: null } }));
   });
 
   it("keep the controller's resourceRefs when Crossplane reapplies the member", async () => {
     const { spec, ...head } = member({ resourceRefs: [] });
     const path = `${API}/etcdmembers/${head.metadata.name}`;
-    accepted(await server.apply(path, 'crossplane', { ...head, spec }));
+    assertAccepted(await server.apply(path, 'crossplane', { ...head, spec }));
     const refs = ['Pod', 'PersistentVolumeClaim'].map((kind) => ({ apiVersion: 'v1', kind, name: 'a' }));
-    accepted(await server.apply(path, 'runtime', { ...head, spec: { resourceRefs: refs } }));
+    assertAccepted(await server.apply(path, 'runtime', { ...head, spec: { resourceRefs: refs } }));
     const again = await server.apply(path, 'crossplane', { ...head, spec });
-    accepted(again);
+    assertAccepted(again);
     assert.deepEqual(again.body.spec.resourceRefs, refs);
 
     const twice = { apiVersion: 'v1', kind: 'Pod', name: 'b' };
-    refused(await createMember({ resourceRefs: [twice, twice] }), 'spec.resourceRefs[1]', 'Duplicate value');
+    assertRejected(await createMember({ resourceRefs: [twice, twice] }), 'spec.resourceRefs[1]', 'Duplicate value');
   });
 
   it('reject an EtcdQuorum with more than nine members or without a version', async () => {
-    const quorum = (spec: Spec): Promise<Answer> =>
+    const quorum = (spec: Spec): Promise<ApiResponse> =>
       server.request('POST', `${API}/etcdquorums?fieldValidation=Strict`, {
         apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
         kind: 'EtcdQuorum',
-        metadata: { name: `q${++numbered}` },
+        metadata: { name: `q${++counter}` },
         spec: { replicas: 3, version: '3.6.16', medium: '', ...spec },
       });
-    accepted(await quorum({}));
-    refused(await quorum({ replicas: 10 }), 'spec.replicas', 'less than or equal to 9');
-    refused(await quorum({ version: null }), 'spec.version', 'Required value');
+    assertAccepted(await quorum({}));
+    assertRejected(await quorum({ replicas: 10 }), 'spec.replicas', 'less than or equal to 9');
+    assertRejected(await quorum({ version: null }), 'spec.version', 'Required value');
   });
 });
 
@@ -953,32 +960,32 @@ describe('an existing EtcdCluster whose annotations exceed a newly added limit',
     assert.ok(annotations);
     Object.assign(annotations, { additionalProperties: { type: 'string' }, 'x-kubernetes-validations': [] });
     const define = async ({ spec }: Definition): Promise<void> =>
-      accepted(await server.request('PATCH', path, { spec }));
+      assertAccepted(await server.request('PATCH', path, { spec }));
     const long = { additionalMetadata: { annotations: { note: 'x'.repeat(100_000) } } };
 
     await define(former);
     const created = await eventually('the previous definition takes effect', async () => {
-      const answer = await create(long);
-      accepted(answer);
-      return answer;
+      const response = await create(long);
+      assertAccepted(response);
+      return response;
     });
     await define(now);
     await eventually('the limit takes effect', async () =>
-      refused(await create(long), 'spec.additionalMetadata.annotations.note', 'Too long'),
+      assertRejected(await create(long), 'spec.additionalMetadata.annotations.note', 'Too long'),
     );
     const one = `${clusters}/${created.body.metadata.name}`;
-    accepted(await server.request('PATCH', one, { spec: { replicas: 5 } }));
+    assertAccepted(await server.request('PATCH', one, { spec: { replicas: 5 } }));
     const longer = { additionalMetadata: { annotations: { note: 'x'.repeat(100_001) } } };
     assert.equal((await server.request('PATCH', one, { spec: longer })).code, 422);
   });
 });
 
 describe('an EtcdCertificateSet', () => {
-  const send = (spec: Spec, validation: 'Strict' | 'Ignore'): Promise<Answer> =>
+  const send = (spec: Spec, validation: 'Strict' | 'Ignore'): Promise<ApiResponse> =>
     server.request('POST', `${API}/etcdcertificatesets?fieldValidation=${validation}`, {
       apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
       kind: 'EtcdCertificateSet',
-      metadata: { name: `s${++numbered}` },
+      metadata: { name: `s${++counter}` },
       spec: {
         certificates: [
           { name: 'a', spec: { secretName: 'a', issuerRef: { name: 'ca' }, usages: ['server auth'], ...spec } },
@@ -987,13 +994,17 @@ describe('an EtcdCertificateSet', () => {
     });
 
   it('cannot request a CA, which would let its owner sign certificates that others trust', async () => {
-    accepted(await send({}, 'Strict'));
+    assertAccepted(await send({}, 'Strict'));
     const strict = await send({ isCA: true }, 'Strict');
     assert.equal(strict.code, 400);
     assert.match(strict.body.message, /unknown field .*isCA/);
     const ignored = await send({ isCA: true }, 'Ignore');
-    accepted(ignored);
+    assertAccepted(ignored);
     assert.equal('isCA' in ignored.body.spec.certificates[0].spec, false);
-    refused(await send({ usages: ['cert sign'] }, 'Strict'), 'spec.certificates[0].spec.usages[0]', 'supported values');
+    assertRejected(
+      await send({ usages: ['cert sign'] }, 'Strict'),
+      'spec.certificates[0].spec.usages[0]',
+      'supported values',
+    );
   });
 });

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../../api/present.ts';
-import { ensureBuilds, ensureEtcd, kubernetesBuild, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, ensureBuilds, ensureEtcd, kubernetesBuild } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { requestedKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
@@ -25,7 +25,7 @@ const REQUEST_DEADLINE_MS = 20_000;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** A response whose body is an API object or a Status. */
-export interface Answer {
+export interface ApiResponse {
   /** HTTP status code. */
   code: number;
   // biome-ignore lint/suspicious/noExplicitAny: tests read any field of a response and fail if it is missing
@@ -39,11 +39,11 @@ export interface ApiServer extends AsyncDisposable {
    * Sends a request, impersonating the user `as`. Error responses are returned rather than thrown. A PATCH is a JSON
    * merge patch.
    */
-  request(method: string, path: string, body?: unknown, as?: string): Promise<Answer>;
+  request(method: string, path: string, body?: unknown, as?: string): Promise<ApiResponse>;
   /** Server-side applies an object as this field manager, forcing conflicts. */
-  apply(path: string, manager: string, object: object): Promise<Answer>;
+  apply(path: string, manager: string, object: object): Promise<ApiResponse>;
   /** Path of another Kubernetes binary of the same version as this server. */
-  program(name: string): string;
+  binary(name: string): string;
   /** Path of a kubeconfig, for processes that a test starts itself. */
   kubeconfig: string;
   /** Runs the kubectl of the same version against the server and returns its standard output. */
@@ -60,9 +60,9 @@ export interface ApiServer extends AsyncDisposable {
   published(path: string): Promise<void>;
 }
 
-const start = (folder: string, name: string, program: string, args: string[]): ChildProcess => {
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const log = createWriteStream(join(folder, `${name}.log`));
+const start = (directory: string, name: string, binary: string, args: string[]): ChildProcess => {
+  const child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const log = createWriteStream(join(directory, `${name}.log`));
   child.stdout.pipe(log, { end: false });
   child.stderr.pipe(log, { end: false });
   return child;
@@ -74,7 +74,7 @@ let shared: ApiServer | undefined;
  * Makes `startApiServer` return one shared server from now on, because starting one takes longer than most test files.
  */
 export const shareApiServer = async (version?: string): Promise<ApiServer> => {
-  shared = await startOwn(version);
+  shared = await startDedicatedServer(version);
   return shared;
 };
 
@@ -85,37 +85,39 @@ export const shareApiServer = async (version?: string): Promise<ApiServer> => {
  */
 export const startApiServer = async (version?: string): Promise<ApiServer> =>
   shared === undefined || version !== undefined
-    ? startOwn(version)
+    ? startDedicatedServer(version)
     : { ...shared, [Symbol.asyncDispose]: async () => {} };
 
 /**
  * Starts both processes and waits until the API server is ready. If a process exits, the error includes the tail of its
  * log.
  */
-const startOwn = async (version: string = requestedKubernetes() ?? versions.kubernetes): Promise<ApiServer> => {
-  const etcdProgram = await ensureEtcd(versions.etcd);
+const startDedicatedServer = async (
+  version: string = requestedKubernetes() ?? versions.kubernetes,
+): Promise<ApiServer> => {
+  const etcdBinary = await ensureEtcd(versions.etcd);
   const build = kubernetesBuild(version);
   await ensureBuilds([build]);
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-schema-'));
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-schema-'));
   const [client = 0, peer = 0, secure = 0] = await freePorts(3);
   const children: ChildProcess[] = [];
 
   const stop = async (): Promise<void> => {
     for (const child of children) {
       if (child.exitCode !== null || child.signalCode !== null) continue;
-      const ended = once(child, 'exit');
+      const exited = once(child, 'exit');
       // kube-apiserver takes a minute to exit after SIGTERM, and its data is not needed.
       child.kill('SIGKILL');
-      await ended;
+      await exited;
     }
     process.off('exit', abandon);
     for (const signal of SIGNALS) process.off(signal, interrupted);
     agent.destroy();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   };
   const abandon = (): void => {
     for (const child of children) child.kill('SIGKILL');
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   };
   // Otherwise both processes would outlive an interrupted test.
   const interrupted = (): never => process.exit(1);
@@ -124,20 +126,20 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
   let agent = new Agent({ keepAlive: true });
 
   try {
-    const certificates = join(folder, 'certificates');
+    const certificates = join(directory, 'certificates');
     await mkdir(certificates);
-    const key = join(folder, 'service-accounts.pem');
+    const key = join(directory, 'service-accounts.pem');
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     await writeFile(key, privateKey.export({ type: 'sec1', format: 'pem' }));
 
     // With --authorization-mode=AlwaysAllow the server rejects anonymous requests, so a token is required.
-    const tokens = join(folder, 'tokens.csv');
+    const tokens = join(directory, 'tokens.csv');
     const token = randomUUID();
     await writeFile(tokens, `${token},admin,admin,system:masters\n`, { mode: 0o600 });
 
     children.push(
-      start(folder, 'etcd', etcdProgram, [
-        `--data-dir=${join(folder, 'etcd')}`,
+      start(directory, 'etcd', etcdBinary, [
+        `--data-dir=${join(directory, 'etcd')}`,
         '--unsafe-no-fsync',
         `--listen-client-urls=http://127.0.0.1:${client}`,
         `--advertise-client-urls=http://127.0.0.1:${client}`,
@@ -145,7 +147,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
         `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
         `--initial-cluster=default=http://127.0.0.1:${peer}`,
       ]),
-      start(folder, 'kube-apiserver', programPath(build, 'kube-apiserver'), [
+      start(directory, 'kube-apiserver', binaryPath(build, 'kube-apiserver'), [
         `--etcd-servers=http://127.0.0.1:${client}`,
         '--bind-address=127.0.0.1',
         `--secure-port=${secure}`,
@@ -167,7 +169,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
       body?: unknown,
       patch = 'merge-patch+json',
       as?: string,
-    ): Promise<Answer> =>
+    ): Promise<ApiResponse> =>
       new Promise((resolve, reject) => {
         const text = body === undefined ? undefined : JSON.stringify(body);
         const type = method === 'PATCH' ? `application/${patch}` : 'application/json';
@@ -190,9 +192,9 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
             incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
             incoming.on('error', reject);
             incoming.on('end', () => {
-              const answer = Buffer.concat(chunks).toString();
+              const response = Buffer.concat(chunks).toString();
               const json = incoming.headers['content-type']?.includes('json') ?? false;
-              const body = json ? JSON.parse(answer) : answer;
+              const body = json ? JSON.parse(response) : response;
               resolve({ code: incoming.statusCode ?? 0, body, warnings: String(incoming.headers.warning ?? '') });
             });
           },
@@ -207,24 +209,24 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
       const late = performance.now() > deadline;
       for (const [index, name] of ['etcd', 'kube-apiserver'].entries()) {
         const child = children[index];
-        const ended = child !== undefined && (child.exitCode !== null || child.signalCode !== null);
-        if (!ended && !(late && name === 'kube-apiserver')) continue;
-        const log = (await readFile(join(folder, `${name}.log`), 'utf8')).trimEnd().split('\n').slice(-8).join('\n');
-        throw new Error(`${name} ${ended ? 'exited' : 'was not ready within a minute'}:\n${log}`);
+        const exited = child !== undefined && (child.exitCode !== null || child.signalCode !== null);
+        if (!exited && !(late && name === 'kube-apiserver')) continue;
+        const log = (await readFile(join(directory, `${name}.log`), 'utf8')).trimEnd().split('\n').slice(-8).join('\n');
+        throw new Error(`${name} ${exited ? 'exited' : 'was not ready within a minute'}:\n${log}`);
       }
       const ca = await readFile(certificate, 'utf8').catch(() => undefined);
       if (ca !== undefined && ca !== '') {
         agent.destroy();
         agent = new Agent({ keepAlive: true, ca });
         ready = await send('GET', '/readyz').then(
-          (answer) => answer.code === 200,
+          (response) => response.code === 200,
           () => false,
         );
       }
       if (!ready) await pause(50);
     }
 
-    const kubeconfig = join(folder, 'kubeconfig');
+    const kubeconfig = join(directory, 'kubeconfig');
     await writeFile(
       kubeconfig,
       JSON.stringify({
@@ -273,12 +275,12 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
 
     return {
       kubeconfig,
-      program: (name) => programPath(build, name),
+      binary: (name) => binaryPath(build, name),
       request: (method, path, body, as) => send(method, path, body, undefined, as),
       apply: (path, manager, object) =>
         send('PATCH', `${path}?fieldManager=${manager}&force=true`, object, 'apply-patch+yaml'),
       kubectl: (...args) =>
-        run([programPath(build, 'kubectl'), `--kubeconfig=${kubeconfig}`, `--cache-dir=${folder}/cache`, ...args]),
+        run([binaryPath(build, 'kubectl'), `--kubeconfig=${kubeconfig}`, `--cache-dir=${directory}/cache`, ...args]),
       define: async (...definitions) => {
         const create = async (definition: Definition): Promise<void> => {
           const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions?fieldValidation=Strict';

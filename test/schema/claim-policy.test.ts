@@ -10,7 +10,7 @@ import { convertXrd } from './definitions.ts';
 const root = join(import.meta.dirname, '../..');
 const CLUSTERS = `/apis/${API_VERSION}/namespaces/default/etcdclusters`;
 const RUNTIME = 'system:serviceaccount:etcd-operator-system:etcd-operator-runtime';
-const THEIRS = 'composite.apiextensions.crossplane.io';
+const CROSSPLANE_FINALIZER = 'composite.apiextensions.crossplane.io';
 
 let server: ApiServer;
 
@@ -23,7 +23,7 @@ before(async () => {
   const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
-    metadata: { name: 'demo', finalizers: [THEIRS] },
+    metadata: { name: 'demo', finalizers: [CROSSPLANE_FINALIZER] },
     spec: { version: '3.6.16', replicas: 1 },
   };
   const created = await server.request('POST', CLUSTERS, etcdCluster);
@@ -40,7 +40,7 @@ after(async () => {
 });
 
 test('the controller may add and remove its finalizer', async () => {
-  for (const finalizers of [[THEIRS, LAST_SNAPSHOT_FINALIZER], [THEIRS]]) {
+  for (const finalizers of [[CROSSPLANE_FINALIZER, LAST_SNAPSHOT_FINALIZER], [CROSSPLANE_FINALIZER]]) {
     const { code, body } = await patch({ metadata: { finalizers } });
     assert.equal(code, 200, body.message);
   }
@@ -53,6 +53,6 @@ test('the controller may not write anything else to an EtcdCluster, but other us
     assert.equal(code, 422, JSON.stringify(change));
     assert.match(body.message, /only its finalizer/);
   }
-  const byPerson = await patch(spec, 'jane');
-  assert.equal(byPerson.code, 200, byPerson.body.message);
+  const byUser = await patch(spec, 'jane');
+  assert.equal(byUser.code, 200, byUser.body.message);
 });

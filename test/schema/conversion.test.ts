@@ -9,7 +9,7 @@ import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
 const root = join(import.meta.dirname, '../..');
-const folder = join(root, 'test/conversion/expected');
+const directory = join(root, 'test/conversion/expected');
 let server: ApiServer;
 
 before(async () => {
@@ -21,9 +21,9 @@ after(async () => {
 });
 
 describe('the API server accepts the output of kubectl etcd convert', () => {
-  for (const file of readdirSync(folder)) {
+  for (const file of readdirSync(directory)) {
     it(file, async () => {
-      for (const document of parseAllDocuments(await readFile(join(folder, file), 'utf8'))) {
+      for (const document of parseAllDocuments(await readFile(join(directory, file), 'utf8'))) {
         const { kind, metadata, ...object } = document.toJS();
         const { namespace: _, ...named } = metadata;
         const path = `/apis/${object.apiVersion}/namespaces/default/${kind.toLowerCase()}s`;

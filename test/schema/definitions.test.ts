@@ -3,8 +3,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { buildFolder, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
-import { fieldsOf, kinds, type Schema } from '../../scripts/schema.ts';
+import { buildDirectory, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
+import { kinds, listFields, type Schema } from '../../scripts/schema.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { type Definition, definitions } from './definitions.ts';
@@ -25,7 +25,7 @@ after(async () => {
 });
 
 /** Removes all whitespace, because kubectl wraps long lines, including after hyphens. */
-const unbroken = (text: string): string => text.replace(/\s+/g, '');
+const stripWhitespace = (text: string): string => text.replace(/\s+/g, '');
 
 /**
  * The descriptions that were already checked. Fields shared by several kinds are checked once, because each check
@@ -46,9 +46,9 @@ describe('kubectl explain', () => {
   for (const kind of all) {
     it(`shows the description of every field of ${kind.kind}`, async () => {
       const published = await eventually('OpenAPI has the kind', () => publishedSchema(kind.kind));
-      const descriptions = new Map(fieldsOf(published).map(({ path, schema }) => [path, schema.description]));
+      const descriptions = new Map(listFields(published).map(({ path, schema }) => [path, schema.description]));
       const parents = new Map<string, [string, string][]>();
-      for (const { path, schema } of fieldsOf(kind.schema)) {
+      for (const { path, schema } of listFields(kind.schema)) {
         // In kubectl's paths, items and map values have no name of their own.
         const steps = path.replaceAll(/\[\]|\{\}/g, '').split('.');
         const last = steps.pop();
@@ -72,10 +72,10 @@ describe('kubectl explain', () => {
           const text = JSON.stringify(fields);
           if (shown.has(text)) continue;
           shown.add(text);
-          const said = unbroken(await server.kubectl('explain', parent));
+          const output = stripWhitespace(await server.kubectl('explain', parent));
           for (const [name, description] of fields) {
             assert.ok(
-              said.includes(unbroken(description)),
+              output.includes(stripWhitespace(description)),
               `kubectl explain ${parent} is missing the description of ${name}: ${description}`,
             );
           }
@@ -89,14 +89,14 @@ describe('kubectl explain', () => {
 describe("Crossplane's own CRDs", () => {
   it('recognize every field of our XRDs, because Crossplane would silently drop an unknown one', async () => {
     await ensureBuilds([builds.crossplane]);
-    const folder = join(buildFolder(builds.crossplane), 'crds');
+    const directory = join(buildDirectory(builds.crossplane), 'crds');
     const name = 'apiextensions.crossplane.io_compositeresourcedefinitions.yaml';
-    await server.define(parse(await readFile(join(folder, name), 'utf8')) as Definition);
+    await server.define(parse(await readFile(join(directory, name), 'utf8')) as Definition);
     for (const file of (await readdir(join(root, 'xrds'))).filter((found) => found.endsWith('.yaml'))) {
       const xrd = parse(await readFile(join(root, 'xrds', file), 'utf8'));
       const path = '/apis/apiextensions.crossplane.io/v2/compositeresourcedefinitions?fieldValidation=Strict';
-      const answer = await server.request('POST', path, xrd);
-      assert.equal(answer.code, 201, `${file}: ${answer.body.message}`);
+      const response = await server.request('POST', path, xrd);
+      assert.equal(response.code, 201, `${file}: ${response.body.message}`);
     }
   });
 });

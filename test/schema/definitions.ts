@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import type { Schema } from '../../scripts/schema.ts';
 
@@ -15,7 +15,7 @@ export interface Definition {
 /** Generates the CRD of an XRD with `crossplane xrd convert`. */
 export const convertXrd = async (path: string): Promise<Definition> => {
   await ensureBuilds([builds.crossplaneCli]);
-  const printed = await run([programPath(builds.crossplaneCli, 'crossplane'), 'xrd', 'convert', path]);
+  const printed = await run([binaryPath(builds.crossplaneCli, 'crossplane'), 'xrd', 'convert', path]);
   const documents = parseAllDocuments(printed).map((document) => document.toJS() as Definition | null);
   const [definition, second] = documents.filter((document) => document !== null);
   if (definition === undefined || second !== undefined)
@@ -36,10 +36,10 @@ export const definitions = async (root: string): Promise<Definition[]> => {
 };
 
 const readDefinitions = async (root: string): Promise<Definition[]> => {
-  const files = async (folder: string): Promise<string[]> =>
-    (await readdir(join(root, folder)))
+  const files = async (directory: string): Promise<string[]> =>
+    (await readdir(join(root, directory)))
       .filter((name) => name.endsWith('.yaml'))
-      .map((name) => join(root, folder, name));
+      .map((name) => join(root, directory, name));
   const [xrds, crds] = await Promise.all([files('xrds'), files('runtime/crds')]);
   return Promise.all([
     ...xrds.map(convertXrd),

@@ -5,20 +5,20 @@ import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ANNOTATIONS, API_VERSION, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { type Answer, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
 
 const root = join(import.meta.dirname, '../..');
 const CLUSTERS = `/apis/${API_VERSION}/namespaces/default/etcdclusters`;
-const PERSON = 'jane';
+const USER = 'jane';
 const KIND = { apiVersion: API_VERSION, kind: 'EtcdCluster' };
 
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
 /** Creates an EtcdCluster that has a condition with this reason, and returns its name. */
 const clusterWith = async (reason: Reason, annotations: Record<string, string> = {}): Promise<string> => {
-  const name = `d${++numbered}`;
+  const name = `d${++counter}`;
   const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
@@ -33,7 +33,7 @@ const clusterWith = async (reason: Reason, annotations: Record<string, string> =
   return name;
 };
 
-const remove = (name: string, propagationPolicy?: string, as = PERSON): Promise<Answer> =>
+const remove = (name: string, propagationPolicy?: string, as = USER): Promise<ApiResponse> =>
   server.request('DELETE', `${CLUSTERS}/${name}`, { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy }, as);
 
 before(async () => {
@@ -46,7 +46,7 @@ before(async () => {
   const created = await server.request('POST', CLUSTERS, inMemory);
   assert.equal(created.code, 201, created.body.message);
   const deadline = performance.now() + 60_000;
-  while ((await server.request('DELETE', `${CLUSTERS}/probe?dryRun=All`, undefined, PERSON)).warnings === '') {
+  while ((await server.request('DELETE', `${CLUSTERS}/probe?dryRun=All`, undefined, USER)).warnings === '') {
     assert.ok(performance.now() < deadline, 'the policy takes effect');
     await pause(200);
   }
@@ -57,9 +57,9 @@ after(async () => {
 
 test("an EtcdCluster with another operator's members cannot be deleted, because their volumes would be deleted too", async () => {
   const name = await clusterWith('ForeignMembers');
-  for (const how of [undefined, 'Background', 'Foreground']) {
-    const { code, body } = await remove(name, how);
-    assert.equal(code, 422, `${how} ${body.message}`);
+  for (const propagation of [undefined, 'Background', 'Foreground']) {
+    const { code, body } = await remove(name, propagation);
+    assert.equal(code, 422, `${propagation} ${body.message}`);
     assert.match(body.message, /--cascade=orphan/);
     assert.match(body.message, new RegExp(ANNOTATIONS.deleteForeign));
   }
@@ -102,9 +102,9 @@ test('any other EtcdCluster can be deleted', async () => {
 
 test('a protected EtcdCluster cannot be deleted until its annotation is removed', async () => {
   const name = await clusterWith('Settled', { [ANNOTATIONS.protect]: 'true' });
-  for (const how of [undefined, 'Background', 'Foreground', 'Orphan']) {
-    const { code, body } = await remove(name, how);
-    assert.equal(code, 422, `${how} ${body.message}`);
+  for (const propagation of [undefined, 'Background', 'Foreground', 'Orphan']) {
+    const { code, body } = await remove(name, propagation);
+    assert.equal(code, 422, `${propagation} ${body.message}`);
     assert.match(body.message, new RegExp(`EtcdCluster ${name} is protected.*${ANNOTATIONS.protect}`));
   }
   const removed = { metadata: { annotations: { [ANNOTATIONS.protect]: null } } };
@@ -117,7 +117,7 @@ test('a protected namespace cannot be deleted', async () => {
   const annotations = { [ANNOTATIONS.protect]: '' };
   const namespace = { metadata: { name: 'precious', annotations } };
   assert.equal((await server.request('POST', '/api/v1/namespaces', namespace)).code, 201);
-  const { code, body } = await server.request('DELETE', '/api/v1/namespaces/precious', {}, PERSON);
+  const { code, body } = await server.request('DELETE', '/api/v1/namespaces/precious', {}, USER);
   assert.equal(code, 422, body.message);
   assert.match(body.message, /namespace precious is protected/);
 });
@@ -133,7 +133,7 @@ for (const [storage, warning] of [
 ] as const) {
   const what = JSON.stringify(storage ?? {});
   test(`deleting an EtcdCluster with storage ${what} ${warning === undefined ? 'gives no warning' : 'warns of permanent data loss'}`, async () => {
-    const name = `w${++numbered}`;
+    const name = `w${++counter}`;
     const spec = { version: '3.6.16', ...(storage === undefined ? {} : { storage }) };
     const etcdCluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name }, spec };
     assert.equal((await server.request('POST', CLUSTERS, etcdCluster)).code, 201);
@@ -144,16 +144,16 @@ for (const [storage, warning] of [
 }
 
 test('deleting an EtcdCluster that waits for a final snapshot warns only if none can be taken', async () => {
-  for (const [how, claimed, warning] of [
+  for (const [propagation, overrides, warning] of [
     ['Background', { storage: { medium: 'Memory' } }, /^$/],
     ['Foreground', { storage: { medium: 'Memory' } }, /in memory and is lost/],
     ['Background', { storage: { retainFor: '0h' } }, /^$/],
     ['Background', { storage: { retainFor: '0h' }, replicas: 0 }, /volumes are deleted with it/],
   ] as const) {
-    const metadata = { name: `w${++numbered}`, finalizers: [LAST_SNAPSHOT_FINALIZER] };
-    const spec = { version: '3.6.16', ...claimed };
+    const metadata = { name: `w${++counter}`, finalizers: [LAST_SNAPSHOT_FINALIZER] };
+    const spec = { version: '3.6.16', ...overrides };
     assert.equal((await server.request('POST', CLUSTERS, { ...KIND, metadata, spec })).code, 201);
-    const { code, warnings } = await remove(metadata.name, how);
+    const { code, warnings } = await remove(metadata.name, propagation);
     assert.equal(code, 200);
     assert.match(warnings, warning);
   }
@@ -169,11 +169,11 @@ test('the policy does not block the deletion of a namespace', async () => {
   const there = CLUSTERS.replace('/default/', '/going/');
   assert.equal((await server.request('POST', there, moved)).code, 201);
   await server.request('PATCH', `${there}/c/status`, { status: body.status });
-  assert.equal((await server.request('DELETE', `${there}/c`, {}, PERSON)).code, 422);
+  assert.equal((await server.request('DELETE', `${there}/c`, {}, USER)).code, 422);
   assert.equal((await server.request('DELETE', namespace)).code, 200);
   // The policy reads the namespace from a watch cache, so it sees the new state after a short delay.
   const deadline = performance.now() + 30_000;
-  while ((await server.request('DELETE', `${there}/c`, {}, PERSON)).code !== 200) {
+  while ((await server.request('DELETE', `${there}/c`, {}, USER)).code !== 200) {
     assert.ok(performance.now() < deadline, 'the policy allows the deletion');
     await pause(100);
   }

@@ -13,7 +13,7 @@ import { API_VERSION } from '../../api/names.ts';
 import type { Struct } from '../../functions/composing/exchange.ts';
 import { render } from '../../functions/policy/pipeline.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { builds, programPath } from '../../scripts/lib/builds.ts';
+import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
@@ -34,7 +34,7 @@ const etcdCluster = (spec: object) => ({
 
 let server: ApiServer;
 
-const report = async (path: string, object: KubeObject, status: object): Promise<void> => {
+const createWithStatus = async (path: string, object: KubeObject, status: object): Promise<void> => {
   const created = await server.request('POST', path, object);
   assert.equal(created.code, 201, created.body.message);
   const reported = await server.request('PATCH', `${path}/${object.metadata?.name}/status`, { status });
@@ -42,19 +42,19 @@ const report = async (path: string, object: KubeObject, status: object): Promise
 };
 
 /** Creates a cluster's objects as Crossplane would, with the status that the controller would write. */
-const form = async (): Promise<void> => {
+const seedCluster = async (): Promise<void> => {
   const clusterID = 'cdf818194e3a8c32';
   const bootstrapped = etcdCluster({ storage: { size: '2Gi' } });
-  await report(CLUSTERS, bootstrapped, { clusterID });
+  await createWithStatus(CLUSTERS, bootstrapped, { clusterID });
   const { spec } = (await server.request('GET', `${CLUSTERS}/foretold`)).body as EtcdCluster;
-  const place = { name: 'foretold', namespace: 'default', namespaceLabels: {}, spec };
+  const input = { name: 'foretold', namespace: 'default', namespaceLabels: {}, spec };
   const conditions = [
     { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' },
   ];
-  for (const object of Object.values(render(STEPS, place, []).objects) as KubeObject[]) {
+  for (const object of Object.values(render(STEPS, input, []).objects) as KubeObject[]) {
     const name = object.metadata?.name ?? '';
     if (object.kind === 'EtcdQuorum') {
-      await report(`${API}/etcdquorums`, object, {
+      await createWithStatus(`${API}/etcdquorums`, object, {
         clusterID,
         phase: 'Running',
         version: '3.6.16',
@@ -64,66 +64,75 @@ const form = async (): Promise<void> => {
     if (object.kind !== 'EtcdMember') continue;
     const incarnation = `abcd${name.at(-1)}`;
     const memberID = `a${name.at(-1)}`;
-    await report(`${API}/etcdmembers`, object, { clusterID, phase: 'Voter', incarnation, memberID, conditions });
+    await createWithStatus(`${API}/etcdmembers`, object, {
+      clusterID,
+      phase: 'Voter',
+      incarnation,
+      memberID,
+      conditions,
+    });
   }
 };
 
 before(async () => {
   server = await startApiServer();
   await server.define(...(await definitions(root)));
-  await form();
+  await seedCluster();
 });
 after(() => server[Symbol.asyncDispose]());
 
 const plan = async (
-  words: readonly string[],
+  args: readonly string[],
   input = '',
-): Promise<{ readonly code: number; readonly said: string }> => {
+): Promise<{ readonly code: number; readonly output: string }> => {
   const env = {
     HOME: dirname(server.kubeconfig),
     KUBECONFIG: server.kubeconfig,
-    PATH: dirname(programPath(builds.kubernetes, 'kubectl')),
+    PATH: dirname(binaryPath(builds.kubernetes, 'kubectl')),
   };
-  const child = spawn(process.execPath, [join(root, 'kubectl/main.ts'), 'plan', '-n', 'default', ...words], { env });
+  const child = spawn(process.execPath, [join(root, 'kubectl/main.ts'), 'plan', '-n', 'default', ...args], { env });
   child.stdin.end(input);
   const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? -1)));
   const [out, err] = await Promise.all([text(child.stdout), text(child.stderr)]);
-  return { code: await ended, said: out + err };
+  return { code: await ended, output: out + err };
 };
 
 it('reports no changes for an unchanged spec, despite the defaults that the API server added to its objects', async () => {
-  const { code, said } = await plan(['foretold', 'replicas=3']);
-  assert.equal(said, 'Nothing happens to foretold: no member and no other object of it changes.\n');
+  const { code, output } = await plan(['foretold', 'replicas=3']);
+  assert.equal(output, 'Nothing happens to foretold: no member and no other object of it changes.\n');
   assert.equal(code, 0);
 });
 
 it('shows the order in which members restart', async () => {
-  const { said } = await plan(['foretold', 'version=3.6.17']);
-  const order = [...said.matchAll(/^ +\d\. (foretold-\d) restarts/gm)].map(([, name]) => name);
-  assert.deepEqual(order, ['foretold-2', 'foretold-1', 'foretold-0'], said);
+  const { output } = await plan(['foretold', 'version=3.6.17']);
+  const order = [...output.matchAll(/^ +\d\. (foretold-\d) restarts/gm)].map(([, name]) => name);
+  assert.deepEqual(order, ['foretold-2', 'foretold-1', 'foretold-0'], output);
 });
 
 it("quotes the API server's reason for rejecting an edit", async () => {
-  const { code, said } = await plan(['foretold', 'storage.medium=Memory']);
-  assert.match(said, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.storage/);
-  assert.equal(code, 2, said);
+  const { code, output } = await plan(['foretold', 'storage.medium=Memory']);
+  assert.match(output, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.storage/);
+  assert.equal(code, 2, output);
 });
 
 it('does the same for an edited file', async () => {
-  const { code, said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replicas: 10 })));
-  assert.match(said, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.replicas/);
-  assert.equal(code, 2, said);
+  const { code, output } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replicas: 10 })));
+  assert.match(output, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.replicas/);
+  assert.equal(code, 2, output);
 });
 
 it('describes what a new EtcdCluster would create, without creating it', async () => {
   const other = { ...etcdCluster({}), metadata: { name: 'unborn' } };
-  const { code, said } = await plan(['-f', '-'], JSON.stringify(other));
-  assert.match(said, /^This makes a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./);
-  assert.equal(code, 0, said);
+  const { code, output } = await plan(['-f', '-'], JSON.stringify(other));
+  assert.match(
+    output,
+    /^This makes a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./,
+  );
+  assert.equal(code, 0, output);
   assert.equal((await server.request('GET', `${CLUSTERS}/unborn`)).code, 404);
 });
 
 it('reports an unknown field', async () => {
-  const { said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replica: 5 })));
-  assert.match(said, /^Refused {5}unknown field "spec\.replica"$/m);
+  const { output } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replica: 5 })));
+  assert.match(output, /^Refused {5}unknown field "spec\.replica"$/m);
 });

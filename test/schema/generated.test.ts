@@ -4,7 +4,7 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { generated, outOfStep, generate as runGenerate } from '../../scripts/generated.ts';
+import { findOutdatedFiles, renderGeneratedFiles, generate as runGenerate } from '../../scripts/generated.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -13,13 +13,13 @@ const root = join(import.meta.dirname, '../..');
  * error output.
  */
 const generate = async (...args: string[]): Promise<{ code: number; stderr: string }> => {
-  const said: string[] = [];
-  const code = await runGenerate(args, { log: () => {}, error: (line: string) => said.push(line) });
-  return { code, stderr: said.join('\n') };
+  const errors: string[] = [];
+  const code = await runGenerate(args, { log: () => {}, error: (line: string) => errors.push(line) });
+  return { code, stderr: errors.join('\n') };
 };
 
 /** Runs `generate.ts` in a separate process, as a developer would. */
-const generateApart = (...args: string[]): Promise<{ code: number; stderr: string }> =>
+const generateInSubprocess = (...args: string[]): Promise<{ code: number; stderr: string }> =>
   new Promise((resolve) => {
     execFile(
       process.execPath,
@@ -38,7 +38,7 @@ describe('generated files', async () => {
     await cp(join(root, part), join(copy, part), { recursive: true });
 
   it('are up to date with the XRD and the CRDs', async () => {
-    const files = await generated(root);
+    const files = await renderGeneratedFiles(root);
     const kinds = [
       'certificateset',
       'cluster',
@@ -61,7 +61,7 @@ describe('generated files', async () => {
         'docs/reference/commands.md',
       ],
     );
-    assert.deepEqual(await outOfStep(root, files), []);
+    assert.deepEqual(await findOutdatedFiles(root, files), []);
   });
 
   it('are not written if the schema has an etcd option that the operator does not pass to etcd', async () => {
@@ -118,7 +118,7 @@ describe('generated files', async () => {
 
   it('are listed by --check if they are missing', async () => {
     await rm(join(copy, 'docs/reference/api.md'));
-    const checked = await generateApart('--check', copy);
+    const checked = await generateInSubprocess('--check', copy);
     assert.equal(checked.code, 1);
     assert.match(checked.stderr, /docs\/reference\/api\.md/);
   });

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { API_VERSION } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
-import { type Answer, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -15,12 +15,12 @@ const [CROSSPLANE, RUNTIME] = OPERATOR_ACCOUNTS;
 const IMPOSTOR = 'system:serviceaccount:theirs:crossplane';
 
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
 const object = (kind: string, spec: object): object => ({
   apiVersion: API_VERSION,
   kind,
-  metadata: { name: `x-${++numbered}` },
+  metadata: { name: `x-${++counter}` },
   spec,
 });
 const etcdCluster = (crossplane?: object): object =>
@@ -33,18 +33,18 @@ const member = (): object =>
     template: { metadata: {}, spec: { containers: [{ name: 'etcd', image: 'x' }] } },
   });
 
-const create = (plural: string, body: object, as: string = IMPOSTOR): Promise<Answer> =>
+const create = (plural: string, body: object, as: string = IMPOSTOR): Promise<ApiResponse> =>
   server.request('POST', `${OBJECTS}/${plural}`, body, as);
-const patch = (path: string, change: object, as: string = IMPOSTOR): Promise<Answer> =>
+const patch = (path: string, change: object, as: string = IMPOSTOR): Promise<ApiResponse> =>
   server.request('PATCH', `${OBJECTS}/${path}`, change, as);
 
-const allowed = (answer: Answer): string => {
-  assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
-  return answer.body.metadata.name;
+const assertAllowed = (response: ApiResponse): string => {
+  assert.ok(response.code === 200 || response.code === 201, response.body.message);
+  return response.body.metadata.name;
 };
-const refused = (answer: Answer, words: RegExp): void => {
-  assert.equal(answer.code, 422, answer.body.message);
-  assert.match(answer.body.message, words);
+const assertRejected = (response: ApiResponse, expected: RegExp): void => {
+  assert.equal(response.code, 422, response.body.message);
+  assert.match(response.body.message, expected);
 };
 
 before(async () => {
@@ -62,45 +62,48 @@ after(async () => {
 });
 
 test('a user can annotate an EtcdMember but cannot write its spec, which would let them run any Pod', async () => {
-  refused(await create('etcdmembers', member()), /only Crossplane writes this spec; change the EtcdCluster/);
-  const name = allowed(await create('etcdmembers', member(), CROSSPLANE));
+  assertRejected(await create('etcdmembers', member()), /only Crossplane writes this spec; change the EtcdCluster/);
+  const name = assertAllowed(await create('etcdmembers', member(), CROSSPLANE));
   const template = {
     metadata: {},
     spec: { containers: [{ name: 'etcd', image: 'x', securityContext: { privileged: true } }] },
   };
-  refused(await patch(`etcdmembers/${name}`, { spec: { template } }), /only Crossplane writes this spec/);
-  allowed(await patch(`etcdmembers/${name}`, { metadata: { annotations: { a: 'b' } } }));
+  assertRejected(await patch(`etcdmembers/${name}`, { spec: { template } }), /only Crossplane writes this spec/);
+  assertAllowed(await patch(`etcdmembers/${name}`, { metadata: { annotations: { a: 'b' } } }));
 });
 
 test('a user cannot write an EtcdQuorum or an EtcdCertificateSet', async () => {
   const quorum = object('EtcdQuorum', { replicas: 1, version: '3.6.16', medium: '' });
-  refused(await create('etcdquorums', quorum), /only Crossplane writes this spec/);
-  const name = allowed(await create('etcdquorums', quorum, CROSSPLANE));
-  allowed(await patch(`etcdquorums/${name}`, { spec: { resourceRefs: [] } }, RUNTIME));
-  refused(await create('etcdcertificatesets', object('EtcdCertificateSet', { certificates: [] })), /only Crossplane/);
+  assertRejected(await create('etcdquorums', quorum), /only Crossplane writes this spec/);
+  const name = assertAllowed(await create('etcdquorums', quorum, CROSSPLANE));
+  assertAllowed(await patch(`etcdquorums/${name}`, { spec: { resourceRefs: [] } }, RUNTIME));
+  assertRejected(
+    await create('etcdcertificatesets', object('EtcdCertificateSet', { certificates: [] })),
+    /only Crossplane/,
+  );
 });
 
 test('a user cannot forge the status of an EtcdCluster', async () => {
-  const name = allowed(await create('etcdclusters', etcdCluster()));
+  const name = assertAllowed(await create('etcdclusters', etcdCluster()));
   const path = `etcdclusters/${name}/status`;
-  refused(await patch(path, { status: { clusterID: 'abc' } }), /only Crossplane writes this status/);
-  allowed(await patch(path, { status: { clusterID: 'abc' } }, CROSSPLANE));
-  allowed(await patch(`etcdclusters/${name}`, { spec: { replicas: 1 } }));
+  assertRejected(await patch(path, { status: { clusterID: 'abc' } }), /only Crossplane writes this status/);
+  assertAllowed(await patch(path, { status: { clusterID: 'abc' } }, CROSSPLANE));
+  assertAllowed(await patch(`etcdclusters/${name}`, { spec: { replicas: 1 } }));
 });
 
-const ways: readonly (readonly [string, object])[] = [
+const bypasses: readonly (readonly [string, object])[] = [
   ['an older revision', { compositionUpdatePolicy: 'Manual', compositionRevisionRef: { name: 'etcd-operator-old' } }],
   ['a revision by label', { compositionRevisionSelector: { matchLabels: { 'crossplane.io/composition-hash': 'x' } } }],
   ['another Composition', { compositionRef: { name: 'another' } }],
   ['another Composition by label', { compositionSelector: { matchLabels: { a: 'b' } } }],
 ];
-for (const [what, crossplane] of ways) {
+for (const [what, crossplane] of bypasses) {
   test(`a user cannot bypass policies by selecting ${what}`, async () => {
-    refused(await create('etcdclusters', etcdCluster(crossplane)), /remove spec\.crossplane/);
-    const name = allowed(await create('etcdclusters', etcdCluster()));
-    refused(await patch(`etcdclusters/${name}`, { spec: { crossplane } }), /remove spec\.crossplane/);
-    const chosen = allowed(await create('etcdclusters', etcdCluster(crossplane), CROSSPLANE));
-    allowed(await patch(`etcdclusters/${chosen}`, { spec: { replicas: 1 } }));
+    assertRejected(await create('etcdclusters', etcdCluster(crossplane)), /remove spec\.crossplane/);
+    const name = assertAllowed(await create('etcdclusters', etcdCluster()));
+    assertRejected(await patch(`etcdclusters/${name}`, { spec: { crossplane } }), /remove spec\.crossplane/);
+    const chosen = assertAllowed(await create('etcdclusters', etcdCluster(crossplane), CROSSPLANE));
+    assertAllowed(await patch(`etcdclusters/${chosen}`, { spec: { replicas: 1 } }));
   });
 }
 
@@ -110,5 +113,5 @@ test('an EtcdCluster that was read from the API server can be reapplied', async 
     compositionRevisionRef: { name: 'etcd-operator-abc' },
     compositionUpdatePolicy: 'Automatic',
   };
-  allowed(await create('etcdclusters', etcdCluster(crossplane)));
+  assertAllowed(await create('etcdclusters', etcdCluster(crossplane)));
 });

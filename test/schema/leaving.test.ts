@@ -13,7 +13,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { manifests } from '../../kubectl/commands/manifests/command.ts';
 import { runAs } from '../../kubectl/commands/user.fixture.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
-import { NAMESPACE, openStage } from '../controllers/stage.ts';
+import { createHarness, NAMESPACE } from '../controllers/harness.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 
@@ -28,7 +28,7 @@ after(async () => {
 });
 
 /** Creates the Pod as it would be after `kubectl delete etcdcluster --cascade=orphan`. */
-const bring = async ({ metadata: { name, labels, annotations }, spec }: Stored<Pod>): Promise<void> => {
+const createOrphanedPod = async ({ metadata: { name, labels, annotations }, spec }: Stored<Pod>): Promise<void> => {
   const pod = { metadata: { name, labels, annotations }, spec: { ...spec, nodeName: 'somewhere' } };
   const { code, body } = await server.request('POST', `${PATH}/pods`, pod);
   assert.equal(code, 201, body.message);
@@ -45,25 +45,25 @@ const owned = async (): Promise<string[]> => {
 };
 
 it('ReplicaSets adopt the running Pods and recreate a deleted one with the same hostname', async (t) => {
-  const stage = openStage();
-  t.after(() => stage.close());
-  stage.apply({ replicas: 3 });
-  await stage.settled();
-  const { said } = await runAs(stage, manifests, { name: 'demo' });
-  const pods = [...stage.pods];
+  const harness = createHarness();
+  t.after(() => harness.close());
+  harness.apply({ replicas: 3 });
+  await harness.settled();
+  const { output } = await runAs(harness, manifests, { name: 'demo' });
+  const pods = [...harness.pods];
 
   await server.request('POST', '/api/v1/namespaces', { metadata: { name: NAMESPACE } });
   // The API server rejects Pods in a namespace without this ServiceAccount, which another controller would normally
   // create.
   await server.request('POST', `${PATH}/serviceaccounts`, { metadata: { name: 'default' } });
-  for (const pod of pods) await bring(pod);
+  for (const pod of pods) await createOrphanedPod(pod);
 
-  const folder = await mkdtemp(join(tmpdir(), 'leaving-'));
-  t.after(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, 'demo.yaml'), said);
-  await server.kubectl('apply', '--server-side', '-f', join(folder, 'demo.yaml'));
+  const directory = await mkdtemp(join(tmpdir(), 'leaving-'));
+  t.after(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, 'demo.yaml'), output);
+  await server.kubectl('apply', '--server-side', '-f', join(directory, 'demo.yaml'));
   const controllers = spawn(
-    server.program('kube-controller-manager'),
+    server.binary('kube-controller-manager'),
     ['--kubeconfig', server.kubeconfig, '--controllers=replicaset', '--leader-elect=false', '--secure-port=0'],
     { stdio: 'ignore' },
   );

@@ -11,38 +11,38 @@ import { parse } from 'yaml';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
-import { judge } from '../../functions/policy/judge.ts';
+import { allLimits, guide, guidePolicies, readExamplePolicies } from '../../functions/policy/guide.fixture.ts';
 import { LIMITS, type LimitedKind, type LimitName } from '../../functions/policy/limits.ts';
-import { allLimits, page, policiesInPage, policiesOf } from '../../functions/policy/page.fixture.ts';
 import { policy } from '../../functions/policy/policy.fixture.ts';
+import { findViolations } from '../../functions/policy/violations.ts';
 import { randomFrom } from '../random.ts';
-import { type Answer, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 import { FIELDS, SETTINGS, store } from './policy-values.ts';
 
 const root = join(import.meta.dirname, '../..');
 const POLICIES = `/apis/${API_VERSION}/etcdpolicies`;
 const OBJECTS = `/apis/${API_VERSION}/namespaces/default`;
-const PERSON = 'jane';
+const USER = 'jane';
 
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
 const etcdCluster = (spec: object): object => ({
   apiVersion: API_VERSION,
   kind: 'EtcdCluster',
-  metadata: { name: `c${++numbered}` },
+  metadata: { name: `c${++counter}` },
   spec: { version: '3.6.16', ...spec },
 });
 
 /** Creates the object as a dry run. */
-const ask = (object: object, plural = 'etcdclusters'): Promise<Answer> =>
-  server.request('POST', `${OBJECTS}/${plural}?dryRun=All`, object, PERSON);
+const dryRunCreate = (object: object, plural = 'etcdclusters'): Promise<ApiResponse> =>
+  server.request('POST', `${OBJECTS}/${plural}?dryRun=All`, object, USER);
 
 /** Replaces all policies and waits until the API server enforces them. */
 const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
-  const mark = `m${++numbered}`;
-  const probe = policy('probe', { limits: { priorityClasses: [mark] } });
+  const marker = `m${++counter}`;
+  const probe = policy('probe', { limits: { priorityClasses: [marker] } });
   await server.request('DELETE', POLICIES);
   for (const each of [...policies, probe]) {
     const created = await server.request('POST', POLICIES, each);
@@ -50,13 +50,13 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   }
   const deadline = performance.now() + 60_000;
   for (;;) {
-    const { body } = await ask(etcdCluster({ priorityClassName: 'x' }));
-    if (String(body.message).includes(`(allowed: ${mark})`)) break;
+    const { body } = await dryRunCreate(etcdCluster({ priorityClassName: 'x' }));
+    if (String(body.message).includes(`(allowed: ${marker})`)) break;
     assert.ok(performance.now() < deadline, `the policy takes effect: ${body.message}`);
     await pause(20);
   }
   await server.request('DELETE', `${POLICIES}/probe`);
-  while ((await ask(etcdCluster({ priorityClassName: 'x' }))).body.message?.includes(mark)) {
+  while ((await dryRunCreate(etcdCluster({ priorityClassName: 'x' }))).body.message?.includes(marker)) {
     assert.ok(performance.now() < deadline, 'the API server drops the policy');
     await pause(20);
   }
@@ -66,14 +66,14 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
  * Retries until the API server rejects the request. A new namespace label and the policy for `scale` take a moment to
  * take effect.
  */
-const refusal = async (request: () => Promise<Answer>): Promise<Answer> => {
+const waitForRejection = async (request: () => Promise<ApiResponse>): Promise<ApiResponse> => {
   const deadline = performance.now() + 60_000;
   for (;;) {
-    const answer = await request();
-    if (answer.code === 403) return answer;
+    const response = await request();
+    if (response.code === 403) return response;
     assert.ok(
       performance.now() < deadline,
-      `the tenant policy rejects the request: ${answer.code} ${answer.body.message}`,
+      `the tenant policy rejects the request: ${response.code} ${response.body.message}`,
     );
     await pause(20);
   }
@@ -92,15 +92,15 @@ test('the baseline policy is valid and only warns', async () => {
   const baseline = parse(await readFile(join(root, 'deploy/policy/baseline.yaml'), 'utf8')) as EtcdPolicy;
   await enforce(baseline);
   const theirs = etcdCluster({ image: { repository: 'example.com/etcd' } });
-  assert.equal((await ask(theirs)).code, 201);
+  assert.equal((await dryRunCreate(theirs)).code, 201);
   await enforce({ ...baseline, spec: { ...baseline.spec, mode: 'Enforce' } });
-  assert.equal((await ask(theirs)).code, 403);
-  assert.equal((await ask(etcdCluster({}))).code, 201);
+  assert.equal((await dryRunCreate(theirs)).code, 403);
+  assert.equal((await dryRunCreate(etcdCluster({}))).code, 201);
 });
 
 test('a rejection includes the policy, field, value and allowed values', async () => {
   await enforce(policy('free', { limits: { replicas: [0, 1], imageRepositories: [] } }));
-  const { code, body } = await ask(etcdCluster({ image: { repository: 'evil/etcd' } }));
+  const { code, body } = await dryRunCreate(etcdCluster({ image: { repository: 'evil/etcd' } }));
   assert.equal(code, 403);
   assert.match(
     body.message,
@@ -109,8 +109,13 @@ test('a rejection includes the policy, field, value and allowed values', async (
 });
 
 test('the policies in examples/ and docs/guides/policies.md are valid, and the errors match those on the page', async () => {
-  const tenants = await policiesOf('tenants.yaml');
-  const others = [await policiesOf('bank.yaml'), await policiesOf('small-team.yaml'), policiesInPage, allLimits].flat();
+  const tenants = await readExamplePolicies('tenants.yaml');
+  const others = [
+    await readExamplePolicies('bank.yaml'),
+    await readExamplePolicies('small-team.yaml'),
+    guidePolicies,
+    allLimits,
+  ].flat();
   for (const each of others) {
     const { code, body } = await server.request('POST', `${POLICIES}?dryRun=All&fieldValidation=Strict`, each);
     assert.equal(code, 201, body.message);
@@ -118,12 +123,12 @@ test('the policies in examples/ and docs/guides/policies.md are valid, and the e
   await enforce(...tenants);
   await server.kubectl('label', 'namespace', 'default', 'plan=free');
   const demo = { ...etcdCluster({}), metadata: { name: 'demo' } };
-  const answer = await refusal(() => ask(demo));
-  assert.ok(page.includes(`${answer.body.message}\n`), answer.body.message);
+  const response = await waitForRejection(() => dryRunCreate(demo));
+  assert.ok(guide.includes(`${response.body.message}\n`), response.body.message);
   await server.request('POST', `${OBJECTS}/etcdclusters`, demo, CROSSPLANE);
   const scale = `${OBJECTS}/etcdclusters/demo/scale?dryRun=All`;
-  const scaled = await refusal(() => server.request('PATCH', scale, { spec: { replicas: 5 } }, PERSON));
-  assert.ok(page.includes(`${scaled.body.message}\n`), scaled.body.message);
+  const scaled = await waitForRejection(() => server.request('PATCH', scale, { spec: { replicas: 5 } }, USER));
+  assert.ok(guide.includes(`${scaled.body.message}\n`), scaled.body.message);
   await server.kubectl('label', 'namespace', 'default', 'plan-');
 });
 
@@ -145,18 +150,19 @@ describe('the function and the API server agree', () => {
     kind: LimitedKind,
     now: object,
     was: object,
-    answer: Answer,
+    response: ApiResponse,
   ): Promise<void> => {
-    const said = judge(limits ?? {}, kind, { now, was, namespace: 'default' });
-    const expected = said.length === 0 ? undefined : `EtcdPolicy random does not allow: ${said.join('; ')}`;
-    if (expected === undefined) assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
+    const violations = findViolations(limits ?? {}, kind, { now, was, namespace: 'default' });
+    const expected = violations.length === 0 ? undefined : `EtcdPolicy random does not allow: ${violations.join('; ')}`;
+    if (expected === undefined) assert.ok(response.code === 200 || response.code === 201, response.body.message);
     else {
-      assert.equal(answer.code, 403, `the function rejects it: ${expected}`);
-      assert.ok(answer.body.message.endsWith(expected), `${answer.body.message}\n  is not\n${expected}`);
+      assert.equal(response.code, 403, `the function rejects it: ${expected}`);
+      assert.ok(response.body.message.endsWith(expected), `${response.body.message}\n  is not\n${expected}`);
     }
     pairs++;
     for (const name of limitNames)
-      if (judge({ [name]: limits?.[name] }, kind, { now, was, namespace: 'default' }).length > 0) refusedBy.add(name);
+      if (findViolations({ [name]: limits?.[name] }, kind, { now, was, namespace: 'default' }).length > 0)
+        refusedBy.add(name);
   };
 
   test('on creating, updating and scaling EtcdClusters', async () => {
@@ -168,16 +174,16 @@ describe('the function and the API server agree', () => {
         const before = await server.request('POST', `${OBJECTS}/etcdclusters`, etcdCluster(randomSpec()), CROSSPLANE);
         if (before.code !== 201) continue;
         const { metadata, spec: was } = before.body;
-        await compare(limits, 'EtcdCluster', was, {}, await ask(etcdCluster(was)));
+        await compare(limits, 'EtcdCluster', was, {}, await dryRunCreate(etcdCluster(was)));
         const path = `${OBJECTS}/etcdclusters/${metadata.name}`;
         const changed = { ...before.body, spec: { ...was, ...randomSpec() } };
         const possible = await server.request('PUT', `${path}?dryRun=All`, changed, CROSSPLANE);
         if (possible.code === 200) {
-          const answer = await server.request('PUT', `${path}?dryRun=All`, changed, PERSON);
-          await compare(limits, 'EtcdCluster', possible.body.spec, was, answer);
+          const response = await server.request('PUT', `${path}?dryRun=All`, changed, USER);
+          await compare(limits, 'EtcdCluster', possible.body.spec, was, response);
         }
         const replicas = pick([0, 1, 3, 5]);
-        const scaled = await server.request('PATCH', `${path}/scale?dryRun=All`, { spec: { replicas } }, PERSON);
+        const scaled = await server.request('PATCH', `${path}/scale?dryRun=All`, { spec: { replicas } }, USER);
         await compare(limits, 'Scale', { replicas }, { replicas: was.replicas }, scaled);
       }
     }
@@ -213,8 +219,8 @@ describe('the function and the API server agree', () => {
         ],
         ['EtcdRestore', 'etcdrestores', { clusterRef, source, clusterID: 'abc', acceptDataLoss: true }],
       ] as const) {
-        const object = { apiVersion: API_VERSION, kind, metadata: { name: `x${++numbered}` }, spec };
-        await compare(limits, kind, spec, {}, await ask(object, plural));
+        const object = { apiVersion: API_VERSION, kind, metadata: { name: `x${++counter}` }, spec };
+        await compare(limits, kind, spec, {}, await dryRunCreate(object, plural));
       }
     }
   });

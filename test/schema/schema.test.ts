@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
-import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, fieldsOf, kinds, type Schema } from '../../scripts/schema.ts';
+import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, kinds, listFields, type Schema } from '../../scripts/schema.ts';
 import { convertXrd } from './definitions.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -37,7 +37,7 @@ const known = new Set([
 
 for (const kind of all) {
   describe(kind.kind, () => {
-    const fields = fieldsOf(kind.schema).filter(({ path }) => !/^(apiVersion|kind|metadata(\..*)?)$/.test(path));
+    const fields = listFields(kind.schema).filter(({ path }) => !/^(apiVersion|kind|metadata(\..*)?)$/.test(path));
 
     it('describes every field, because kubectl explain and the reference show only these descriptions', () => {
       assert.ok(fields.length > 5);
@@ -81,7 +81,7 @@ for (const kind of all) {
     });
 
     it('has columns only for existing fields, because a column with a wrong path is always empty', () => {
-      const paths = new Set(fieldsOf(kind.schema).map(({ path }) => path));
+      const paths = new Set(listFields(kind.schema).map(({ path }) => path));
       for (const { name, jsonPath } of kind.columns) {
         const path = jsonPath.replace(/^\./, '').replace(/\[\?\(.*\)\]/, '[]');
         // The XRD does not have these conditions. Crossplane adds them to the CRD.
@@ -124,7 +124,7 @@ describe('the XRD', () => {
   });
 
   it('has no constraints on the status, because one invalid value would make the API server reject all of it', () => {
-    for (const { path, schema } of fieldsOf(etcdCluster.schema.properties?.status ?? {}, 'status')) {
+    for (const { path, schema } of listFields(etcdCluster.schema.properties?.status ?? {}, 'status')) {
       const allowed = ['type', 'format', 'description', 'properties', 'items', 'additionalProperties'];
       assert.deepEqual(
         Object.keys(schema).filter((key) => !allowed.includes(key)),
@@ -135,7 +135,7 @@ describe('the XRD', () => {
   });
 
   it('starts every validation message with the field and follows it with a remedy', () => {
-    for (const { path, schema } of fieldsOf(etcdCluster.schema)) {
+    for (const { path, schema } of listFields(etcdCluster.schema)) {
       for (const { message } of schema['x-kubernetes-validations'] ?? []) {
         assert.match(message ?? '', /^(spec\.|replicas=0 with spec\.).*; /s, path);
       }
@@ -171,7 +171,7 @@ describe('the CRD that Crossplane generates from the XRD', async () => {
 
   it("has Crossplane's additional fields as our types describe them", () => {
     const shapes = (schema: Schema): string[] =>
-      fieldsOf(schema, 'added').map(({ path, required, schema: { type, format, enum: values } }) =>
+      listFields(schema, 'added').map(({ path, required, schema: { type, format, enum: values } }) =>
         JSON.stringify({ path, required, type, format, values }),
       );
     assert.deepEqual(shapes(spec.properties?.crossplane ?? {}).sort(), shapes(CROSSPLANE_SPEC).sort());

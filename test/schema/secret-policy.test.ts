@@ -10,9 +10,9 @@ const SECRETS = '/api/v1/namespaces/default/secrets';
 const RUNTIME = 'system:serviceaccount:etcd-operator-system:etcd-operator-runtime';
 
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
-const ownSecret = (cluster = `c${++numbered}`) =>
+const ownSecret = (cluster = `c${++counter}`) =>
   inUseSecret({
     namespace: 'default',
     cluster,
@@ -20,7 +20,7 @@ const ownSecret = (cluster = `c${++numbered}`) =>
     purpose: 'peer',
     data: { text: 'YQ==' },
   });
-const otherSecret = (name = `s${++numbered}`) => ({
+const otherSecret = (name = `s${++counter}`) => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { name, labels: {} },
@@ -84,9 +84,9 @@ test('the controller may not update other Secrets, not even to add its own label
     { data: { text: 'Yg==' } },
     { metadata: { labels: { 'etcd-operator.cozystack.io/cluster': 'theirs' } } },
   ]) {
-    const answer = await patch(body.metadata.name, change);
-    assert.equal(answer.code, 422, answer.body.message);
-    assert.match(answer.body.message, /ValidatingAdmissionPolicy/);
+    const response = await patch(body.metadata.name, change);
+    assert.equal(response.code, 422, response.body.message);
+    assert.match(response.body.message, /ValidatingAdmissionPolicy/);
   }
   assert.equal((await patch('theirs-in-use', { type: 'etcd-operator.cozystack.io/in-use' })).code, 422);
 });
@@ -115,8 +115,8 @@ test("the controller may change only the owners of a cluster's cert-manager Secr
     { metadata: { finalizers: ['example.com/x'] } },
     { metadata: { ownerReferences: [{ ...OWNER, apiVersion: 'v1', kind: 'ConfigMap' }] } },
   ]) {
-    const answer = await patch('demo-server-tls', change);
-    assert.equal(answer.code, 422, `${JSON.stringify(change)} ${answer.body.message}`);
+    const response = await patch('demo-server-tls', change);
+    assert.equal(response.code, 422, `${JSON.stringify(change)} ${response.body.message}`);
   }
   const released = await patch('demo-server-tls', { metadata: { ownerReferences: null } });
   assert.equal(released.code, 200, released.body.message);

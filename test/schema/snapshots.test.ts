@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type Answer, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
 const API = '/apis/etcd-operator.cozystack.io/v1alpha2/namespaces/default';
 let server: ApiServer;
-let numbered = 0;
+let counter = 0;
 
 before(async () => {
   server = await startApiServer();
@@ -20,7 +20,7 @@ after(async () => {
 type Kind = 'EtcdRestore' | 'EtcdSnapshot' | 'EtcdSnapshotSchedule' | 'EtcdCluster';
 const plural = (kind: Kind): string => `${kind.toLowerCase()}s`;
 
-const create = (kind: Kind, spec: object, name = `o${++numbered}`): Promise<Answer> =>
+const create = (kind: Kind, spec: object, name = `o${++counter}`): Promise<ApiResponse> =>
   server.request('POST', `${API}/${plural(kind)}?fieldValidation=Strict`, {
     apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
     kind,
@@ -28,7 +28,7 @@ const create = (kind: Kind, spec: object, name = `o${++numbered}`): Promise<Answ
     spec,
   });
 
-const change = async (kind: Kind, from: object, to: object): Promise<Answer> => {
+const change = async (kind: Kind, from: object, to: object): Promise<ApiResponse> => {
   const created = await create(kind, from);
   assert.equal(created.code, 201, created.body.message);
   const path = `${API}/${plural(kind)}/${created.body.metadata.name}`;
@@ -42,11 +42,12 @@ const change = async (kind: Kind, from: object, to: object): Promise<Answer> => 
   });
 };
 
-const refused = (answer: Answer, words: RegExp): void => {
-  assert.equal(answer.code, 422, `${answer.code} ${answer.body.message}`);
-  assert.match(answer.body.message, words);
+const assertRejected = (response: ApiResponse, expected: RegExp): void => {
+  assert.equal(response.code, 422, `${response.code} ${response.body.message}`);
+  assert.match(response.body.message, expected);
 };
-const accepted = (answer: Answer): void => assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
+const assertAccepted = (response: ApiResponse): void =>
+  assert.ok(response.code === 200 || response.code === 201, response.body.message);
 
 const s3 = { endpoint: 'https://s3.example.org', bucket: 'b', credentialsSecretRef: { name: 's3' } };
 const pvc = { claimName: 'backups' };
@@ -55,9 +56,9 @@ describe('EtcdSnapshot', () => {
   const spec = { clusterRef: { name: 'demo' }, destination: { s3 } };
 
   it('accepts a bucket or a volume, in the same format as cozystack/etcd-operator', async () => {
-    accepted(await create('EtcdSnapshot', spec));
-    accepted(await create('EtcdSnapshot', { ...spec, destination: { pvc } }));
-    accepted(
+    assertAccepted(await create('EtcdSnapshot', spec));
+    assertAccepted(await create('EtcdSnapshot', { ...spec, destination: { pvc } }));
+    assertAccepted(
       await create('EtcdSnapshot', {
         ...spec,
         destination: { s3: { ...s3, key: 'prefix/', region: 'eu', forcePathStyle: true } },
@@ -66,41 +67,49 @@ describe('EtcdSnapshot', () => {
   });
 
   it('requires exactly one destination', async () => {
-    refused(await create('EtcdSnapshot', { ...spec, destination: {} }), /exactly one of s3 and pvc/);
-    refused(await create('EtcdSnapshot', { ...spec, destination: { s3, pvc } }), /exactly one of s3 and pvc/);
+    assertRejected(await create('EtcdSnapshot', { ...spec, destination: {} }), /exactly one of s3 and pvc/);
+    assertRejected(await create('EtcdSnapshot', { ...spec, destination: { s3, pvc } }), /exactly one of s3 and pvc/);
   });
 
   it('requires a valid cluster, endpoint and name', async () => {
-    refused(await create('EtcdSnapshot', { ...spec, clusterRef: { name: '' } }), /clusterRef.name/);
-    refused(
+    assertRejected(await create('EtcdSnapshot', { ...spec, clusterRef: { name: '' } }), /clusterRef.name/);
+    assertRejected(
       await create('EtcdSnapshot', { ...spec, destination: { s3: { ...s3, endpoint: 's3.example.org' } } }),
       /must be a URL/,
     );
-    refused(
+    assertRejected(
       await create('EtcdSnapshot', {
         ...spec,
         destination: { s3: { ...s3, endpoint: 'https://me:word@s3.example.org' } },
       }),
       /endpoint must not contain a username or password; .* credentialsSecretRef/,
     );
-    refused(await create('EtcdSnapshot', spec, 'x'.repeat(59)), /at most 58 characters/);
+    assertRejected(await create('EtcdSnapshot', spec, 'x'.repeat(59)), /at most 58 characters/);
   });
 
   it('accepts encryption by the operator or by the store, and kmsKeyID only with mode aws:kms', async () => {
     const encryption = { keySecretRef: { name: 'backup-keys' } };
     const by = (serverSideEncryption: object): object => ({ s3: { ...s3, serverSideEncryption } });
-    accepted(await create('EtcdSnapshot', { ...spec, destination: { s3, encryption } }));
-    accepted(await create('EtcdSnapshot', { ...spec, destination: { pvc, encryption } }));
-    refused(await create('EtcdSnapshot', { ...spec, destination: { s3, encryption: {} } }), /encryption.keySecretRef/);
-    accepted(await create('EtcdSnapshot', { ...spec, destination: by({ mode: 'aws:kms', kmsKeyID: 'alias/etcd' }) }));
-    refused(
+    assertAccepted(await create('EtcdSnapshot', { ...spec, destination: { s3, encryption } }));
+    assertAccepted(await create('EtcdSnapshot', { ...spec, destination: { pvc, encryption } }));
+    assertRejected(
+      await create('EtcdSnapshot', { ...spec, destination: { s3, encryption: {} } }),
+      /encryption.keySecretRef/,
+    );
+    assertAccepted(
+      await create('EtcdSnapshot', { ...spec, destination: by({ mode: 'aws:kms', kmsKeyID: 'alias/etcd' }) }),
+    );
+    assertRejected(
       await create('EtcdSnapshot', { ...spec, destination: by({ mode: 'AES256', kmsKeyID: 'alias/etcd' }) }),
       /kmsKeyID requires mode aws:kms/,
     );
   });
 
   it('is immutable', async () => {
-    refused(await change('EtcdSnapshot', spec, { destination: { pvc } }), /the spec of an EtcdSnapshot is immutable/);
+    assertRejected(
+      await change('EtcdSnapshot', spec, { destination: { pvc } }),
+      /the spec of an EtcdSnapshot is immutable/,
+    );
   });
 });
 
@@ -109,33 +118,36 @@ describe('EtcdRestore', () => {
   const spec = { clusterRef: { name: 'demo' }, source: { snapshotRef: { name: 'last' } }, ...consent };
 
   it('accepts the name of an EtcdSnapshot, or a file in a bucket or on a volume', async () => {
-    accepted(await create('EtcdRestore', spec));
-    accepted(await create('EtcdRestore', { ...spec, source: { s3: { ...s3, key: 'demo/last.db' } } }));
-    accepted(await create('EtcdRestore', { ...spec, source: { pvc: { ...pvc, subPath: 'last.db' } } }));
+    assertAccepted(await create('EtcdRestore', spec));
+    assertAccepted(await create('EtcdRestore', { ...spec, source: { s3: { ...s3, key: 'demo/last.db' } } }));
+    assertAccepted(await create('EtcdRestore', { ...spec, source: { pvc: { ...pvc, subPath: 'last.db' } } }));
   });
 
   it('requires exactly one source, and the object key for a store', async () => {
-    refused(await create('EtcdRestore', { ...spec, source: {} }), /exactly one of snapshotRef, s3 and pvc/);
-    refused(
+    assertRejected(await create('EtcdRestore', { ...spec, source: {} }), /exactly one of snapshotRef, s3 and pvc/);
+    assertRejected(
       await create('EtcdRestore', { ...spec, source: { ...spec.source, pvc: { ...pvc, subPath: 'x' } } }),
       /exactly one of snapshotRef, s3 and pvc/,
     );
-    refused(await create('EtcdRestore', { ...spec, source: { s3 } }), /key/);
-    refused(
+    assertRejected(await create('EtcdRestore', { ...spec, source: { s3 } }), /key/);
+    assertRejected(
       await create('EtcdRestore', { ...spec, source: { s3: { ...s3, endpoint: 'x', key: 'k' } } }),
       /must be a URL/,
     );
   });
 
   it('requires acceptDataLoss and the ID of the running cluster', async () => {
-    refused(await create('EtcdRestore', { ...spec, acceptDataLoss: false }), /acceptDataLoss must be true/);
-    refused(await create('EtcdRestore', { ...spec, acceptDataLoss: undefined }), /acceptDataLoss/);
-    refused(await create('EtcdRestore', { ...spec, clusterID: undefined }), /clusterID/);
-    refused(await create('EtcdRestore', { ...spec, clusterID: 'demo' }), /must be the ID of the running cluster/);
+    assertRejected(await create('EtcdRestore', { ...spec, acceptDataLoss: false }), /acceptDataLoss must be true/);
+    assertRejected(await create('EtcdRestore', { ...spec, acceptDataLoss: undefined }), /acceptDataLoss/);
+    assertRejected(await create('EtcdRestore', { ...spec, clusterID: undefined }), /clusterID/);
+    assertRejected(
+      await create('EtcdRestore', { ...spec, clusterID: 'demo' }),
+      /must be the ID of the running cluster/,
+    );
   });
 
   it('is immutable', async () => {
-    refused(
+    assertRejected(
       await change('EtcdRestore', spec, { clusterRef: { name: 'other' } }),
       /the spec of an EtcdRestore is immutable/,
     );
@@ -146,23 +158,25 @@ describe('EtcdSnapshotSchedule', () => {
   const spec = { clusterRef: { name: 'demo' }, schedule: '*/30 * * * *', destination: { s3 } };
 
   it('accepts a half-hourly schedule that keeps three snapshots, as in cozystack/etcd-operator', async () => {
-    accepted(await create('EtcdSnapshotSchedule', { ...spec, retention: { keepLast: 3 } }));
+    assertAccepted(await create('EtcdSnapshotSchedule', { ...spec, retention: { keepLast: 3 } }));
   });
 
   it('can be changed, except for its cluster', async () => {
-    accepted(
+    assertAccepted(
       await change('EtcdSnapshotSchedule', spec, { schedule: '0 3 * * *', timeZone: 'Europe/Berlin', suspend: true }),
     );
-    refused(
+    assertRejected(
       await change('EtcdSnapshotSchedule', spec, { clusterRef: { name: 'other' } }),
       /cluster of a schedule is immutable/,
     );
   });
 
   it('requires a unit for maxAge, and rejects a negative size', async () => {
-    accepted(await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90d', maxTotalSize: '100Gi' } }));
-    refused(await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90' } }), /retention.maxAge/);
-    refused(
+    assertAccepted(
+      await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90d', maxTotalSize: '100Gi' } }),
+    );
+    assertRejected(await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90' } }), /retention.maxAge/);
+    assertRejected(
       await create('EtcdSnapshotSchedule', { ...spec, retention: { maxTotalSize: '-1' } }),
       /retention.maxTotalSize/,
     );
@@ -174,11 +188,11 @@ describe('an EtcdCluster with a restore or a backup', () => {
   const source = { s3: { ...s3, key: 'demo/last.db' } };
 
   it('requires the key or path of the snapshot', async () => {
-    accepted(await create('EtcdCluster', { ...version, bootstrap: { restore: { source } } }));
-    refused(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { s3 } } } }), /key/);
-    refused(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { pvc } } } }), /subPath/);
+    assertAccepted(await create('EtcdCluster', { ...version, bootstrap: { restore: { source } } }));
+    assertRejected(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { s3 } } } }), /key/);
+    assertRejected(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { pvc } } } }), /subPath/);
     const encryption = { keySecretRef: { name: 'backup-keys' } };
-    accepted(
+    assertAccepted(
       await create('EtcdCluster', {
         ...version,
         bootstrap: { restore: { source: { ...source, encryption } } },
@@ -189,15 +203,18 @@ describe('an EtcdCluster with a restore or a backup', () => {
 
   it('cannot add or change a restore after bootstrap, because the operator would ignore it', async () => {
     const begun = { ...version, bootstrap: { restore: { source } } };
-    refused(await change('EtcdCluster', version, begun), /spec.bootstrap.restore cannot be added, changed or removed/);
-    refused(
+    assertRejected(
+      await change('EtcdCluster', version, begun),
+      /spec.bootstrap.restore cannot be added, changed or removed/,
+    );
+    assertRejected(
       await change('EtcdCluster', begun, { bootstrap: { restore: { source: { s3: { ...s3, key: 'x' } } } } }),
       /spec.bootstrap.restore cannot be added, changed or removed/,
     );
   });
 
   it('requires a persistent volume for a restore', async () => {
-    refused(
+    assertRejected(
       await create('EtcdCluster', {
         ...version,
         storage: { medium: 'Memory', size: '64Mi' },
@@ -208,6 +225,6 @@ describe('an EtcdCluster with a restore or a backup', () => {
   });
 
   it('can enable backups later', async () => {
-    accepted(await change('EtcdCluster', version, { backup: { schedule: '0 3 * * *', destination: { s3 } } }));
+    assertAccepted(await change('EtcdCluster', version, { backup: { schedule: '0 3 * * *', destination: { s3 } } }));
   });
 });

@@ -6,7 +6,7 @@ import { soaks } from './soaks.ts';
 const run = async (these: Soaks, ...args: readonly string[]) => {
   const lines: string[] = [];
   const code = await runSoaks(these, args, (line) => lines.push(line));
-  return { code, said: lines.join('\n') };
+  return { code, output: lines.join('\n') };
 };
 
 /** Fails every case whose number is divisible by seven. */
@@ -15,15 +15,15 @@ const sevens: Soak = {
   *cases(seed) {
     for (let at = seed; at < seed + 10; at += 1) yield `it's ${at}`;
   },
-  play: async (name) => assert.notEqual(Number(name.split(' ')[1]) % 7, 0, `${name} is bad\nfor this reason`),
+  run: async (name) => assert.notEqual(Number(name.split(' ')[1]) % 7, 0, `${name} is bad\nfor this reason`),
 };
 
 describe('a soak', () => {
   test('exits with 1 and prints the command that reruns a failed case', async () => {
-    const { code, said } = await run({ sevens }, '--seed', '10');
+    const { code, output } = await run({ sevens }, '--seed', '10');
     assert.equal(code, 1);
-    assert.match(said, /for this reason/);
-    const [, summary] = said.split('\n\n');
+    assert.match(output, /for this reason/);
+    const [, summary] = output.split('\n\n');
     assert.equal(
       summary,
       [
@@ -34,15 +34,15 @@ describe('a soak', () => {
     );
     const again = await run({ sevens }, 'sevens', '--case', "it's 14");
     assert.equal(again.code, 1);
-    assert.match(again.said, /^sevens {5}1 cases, 1 failed$/m);
+    assert.match(again.output, /^sevens {5}1 cases, 1 failed$/m);
   });
 
   test('exits with 0 if no case failed, and runs a soak that needs a cluster only if it is named', async () => {
     const onCluster: Soak = { ...sevens, onCluster: true };
-    const { code, said } = await run({ sevens, onCluster }, '--seed', '15', '--minutes', '0');
+    const { code, output } = await run({ sevens, onCluster }, '--seed', '15', '--minutes', '0');
     assert.equal(code, 0);
-    assert.doesNotMatch(said, /onCluster/);
-    assert.match((await run({ sevens, onCluster }, 'onCluster', '--seed', '15')).said, /== onCluster/);
+    assert.doesNotMatch(output, /onCluster/);
+    assert.match((await run({ sevens, onCluster }, 'onCluster', '--seed', '15')).output, /== onCluster/);
   });
 
   for (const [name, soak] of Object.entries(soaks)) {
@@ -55,8 +55,8 @@ describe('a soak', () => {
       const one = await first();
       assert.ok(one);
       assert.equal(await first(), one);
-      await soak.play(one);
-      await assert.rejects(soak.play('nonsense'), /no such case/);
+      await soak.run(one);
+      await assert.rejects(soak.run('nonsense'), /no such case/);
     });
   }
 });

@@ -11,19 +11,25 @@ export type Soak = {
   /** The case names, which are deterministic for a seed. The sequence may be infinite. */
   cases(seed: number): Iterable<string> | AsyncIterable<string>;
   /** Rejects if the case fails. */
-  play(name: string): Promise<void>;
+  run(name: string): Promise<void>;
 };
 
 export type Soaks = { readonly [name: string]: Soak };
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 type Failure = { readonly name: string; readonly why: string };
-type Played = { readonly soak: string; readonly cases: number; readonly failures: readonly Failure[] };
+type SoakResult = { readonly soak: string; readonly cases: number; readonly failures: readonly Failure[] };
 
 /** Stops early, because cases that all fail for the same reason would only flood the summary. */
 const MAX_FAILURES = 5;
 
-const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end: number, say: Say): Promise<Played> => {
+const runUntil = async (
+  soak: string,
+  { cases, run: play }: Soak,
+  seed: number,
+  end: number,
+  print: Print,
+): Promise<SoakResult> => {
   const failures: Failure[] = [];
   let count = 0;
   for await (const name of cases(seed)) {
@@ -32,7 +38,7 @@ const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end:
       await play(name);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
-      say(`✖ ${name}: ${why}`);
+      print(`✖ ${name}: ${why}`);
       failures.push({ name, why });
     }
     if (performance.now() >= end || failures.length === MAX_FAILURES) break;
@@ -42,18 +48,19 @@ const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end:
 
 const quotedForShell = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
-const sumUp = (played: readonly Played[], say: Say): void => {
-  say('');
-  for (const { soak, cases, failures } of played) say(`${soak.padEnd(10)} ${cases} cases, ${failures.length} failed`);
-  for (const { soak, failures } of played) {
+const printSummary = (results: readonly SoakResult[], print: Print): void => {
+  print('');
+  for (const { soak, cases, failures } of results)
+    print(`${soak.padEnd(10)} ${cases} cases, ${failures.length} failed`);
+  for (const { soak, failures } of results) {
     for (const { name, why } of failures) {
-      say(`✖ ${soak}: ${why.split('\n')[0]}`);
-      say(`  npm run soak -- ${soak} --case ${quotedForShell(name)}`);
+      print(`✖ ${soak}: ${why.split('\n')[0]}`);
+      print(`  npm run soak -- ${soak} --case ${quotedForShell(name)}`);
     }
   }
 };
 
-const whole = (text: string): number => {
+const parseNonNegativeInteger = (text: string): number => {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer');
   return value;
@@ -62,16 +69,16 @@ const whole = (text: string): number => {
 type Options = { readonly minutes: number; readonly seed: number; readonly case?: string };
 
 /** Returns the exit code, which is 1 if a case failed. */
-export const runSoaks = async (soaks: Soaks, args: readonly string[], say: Say): Promise<0 | 1> => {
+export const runSoaks = async (soaks: Soaks, args: readonly string[], print: Print): Promise<0 | 1> => {
   const names = Object.keys(soaks);
   const command = new Command('soak')
     .description('Runs the randomized and long-running tests of npm test with as many cases as time allows.')
     .argument('[names...]', 'soak tests to run (default: all that need no cluster)')
-    .option('--minutes <n>', 'total time for all soak tests', whole, 10)
+    .option('--minutes <n>', 'total time for all soak tests', parseNonNegativeInteger, 10)
     .option(
       '--seed <n>',
       'random seed; the same seed gives the same cases, and the default differs on each run',
-      whole,
+      parseNonNegativeInteger,
       Date.now() % 1e6,
     )
     .option('--case <name>', 'run only this case of the named soak test')
@@ -87,14 +94,14 @@ export const runSoaks = async (soaks: Soaks, args: readonly string[], say: Say):
     command.args.length === 0 ? onCluster === undefined : command.args.includes(name),
   );
   const end = performance.now() + minutes * 60_000;
-  const played: Played[] = [];
+  const results: SoakResult[] = [];
   for (const [i, [name, soak]] of chosen.entries()) {
-    say(`== ${name}, seed ${seed}: ${soak.what}`);
+    print(`== ${name}, seed ${seed}: ${soak.what}`);
     // Time that an earlier soak did not use goes to the later ones.
     const share = (end - performance.now()) / (chosen.length - i);
     const cases = only === undefined ? soak.cases : () => [only];
-    played.push(await playUntil(name, { ...soak, cases }, seed, performance.now() + share, say));
+    results.push(await runUntil(name, { ...soak, cases }, seed, performance.now() + share, print));
   }
-  sumUp(played, say);
-  return played.every(({ failures }) => failures.length === 0) ? 0 : 1;
+  printSummary(results, print);
+  return results.every(({ failures }) => failures.length === 0) ? 0 : 1;
 };

@@ -7,15 +7,15 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
-import { playBadDay, WHERES } from '../controllers/bad-days.ts';
-import { everyDeathOf, type Played, runScenario } from '../controllers/deaths.ts';
-import { playEdits, WHERES as STORAGES } from '../controllers/foretold.ts';
+import { allCrashPoints, runScenario, type ScenarioResult } from '../controllers/crashes.ts';
+import { checkRandomEdits, EDIT_STORAGE_KINDS as STORAGES } from '../controllers/plan-predictions.ts';
+import { checkRandomFaults, STORAGE_KINDS } from '../controllers/random-faults.ts';
 import type { Scenario } from '../controllers/scenario.ts';
 import { scenarios } from '../controllers/scenarios.ts';
 import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';
-import { explore, WEATHERS } from '../scenarios/explore.ts';
+import { explore, WALK_PROFILES } from '../scenarios/explore.ts';
 import { REAL_PLANNER } from '../scenarios/simulate.ts';
 import type { Soak, Soaks } from './soak.ts';
 
@@ -27,7 +27,10 @@ function* seeded(names: readonly string[], first: number): Generator<string> {
 }
 
 /** Splits such a case name. Throws if its first part is not in `known`. */
-const partsOf = <T extends string>(name: string, known: readonly T[]): { readonly what: T; readonly rest: string } => {
+const parseCaseName = <T extends string>(
+  name: string,
+  known: readonly T[],
+): { readonly what: T; readonly rest: string } => {
   const [head, ...rest] = name.split(SEPARATOR);
   const what = known.find((one) => one === head);
   if (what === undefined) throw new Error(`no such case: ${name}`);
@@ -37,69 +40,69 @@ const partsOf = <T extends string>(name: string, known: readonly T[]): { readonl
 const numberIn = (text: string): number => Number(/\d+/.exec(text)?.[0]);
 
 const days: Soak = {
-  what: 'the whole controller against fakes with random faults, as in test/controllers/bad-days.ts',
-  cases: (seed) => seeded(WHERES, seed),
-  play: async (name) => {
-    const { what, rest } = partsOf(name, WHERES);
-    await playBadDay(what, numberIn(rest));
+  what: 'the whole controller against fakes with random faults, as in test/controllers/random-faults.ts',
+  cases: (seed) => seeded(STORAGE_KINDS, seed),
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, STORAGE_KINDS);
+    await checkRandomFaults(what, numberIn(rest));
   },
 };
 
 const EDITS = 20;
 
 const edits: Soak = {
-  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/foretold.ts',
+  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/plan-predictions.ts',
   cases: (seed) => seeded(STORAGES, seed),
-  play: async (name) => {
-    const { what, rest } = partsOf(name, STORAGES);
-    await playEdits(what, numberIn(rest), EDITS);
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, STORAGES);
+    await checkRandomEdits(what, numberIn(rest), EDITS);
   },
 };
 
-const weathers = Object.keys(WEATHERS) as (keyof typeof WEATHERS)[];
+const weathers = Object.keys(WALK_PROFILES) as (keyof typeof WALK_PROFILES)[];
 
 const walks: Soak = {
   what: 'the planner with random faults in a simulated cluster, as in test/scenarios/explore.ts',
   cases: (seed) => seeded(weathers, seed),
-  play: async (name) => {
-    const { what, rest } = partsOf(name, weathers);
-    explore(numberIn(rest), WEATHERS[what]);
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, weathers);
+    explore(numberIn(rest), WALK_PROFILES[what]);
   },
 };
 
-const storiesWithDeaths = new Map(
-  scenarios.filter(({ immortal }) => immortal !== true).map((scenario) => [scenario.name, scenario]),
+const crashScenarios = new Map(
+  scenarios.filter(({ skipCrashes }) => skipCrashes !== true).map((scenario) => [scenario.name, scenario]),
 );
-const undisturbed = new Map<string, Promise<Played>>();
+const undisturbed = new Map<string, Promise<ScenarioResult>>();
 
-const storyOf = (name: string): { readonly story: Scenario; readonly told: Promise<Played> } => {
-  const scenario = storiesWithDeaths.get(partsOf(name, [...storiesWithDeaths.keys()]).what) as Scenario;
-  const told = undisturbed.get(scenario.name) ?? runScenario(scenario);
-  undisturbed.set(scenario.name, told);
-  return { story: scenario, told };
+const findScenario = (name: string): { readonly story: Scenario; readonly baseline: Promise<ScenarioResult> } => {
+  const scenario = crashScenarios.get(parseCaseName(name, [...crashScenarios.keys()]).what) as Scenario;
+  const baseline = undisturbed.get(scenario.name) ?? runScenario(scenario);
+  undisturbed.set(scenario.name, baseline);
+  return { story: scenario, baseline };
 };
 
 const deaths: Soak = {
   what: 'the scenarios of test/controllers, repeated with a controller crash at each possible point',
   async *cases(seed) {
-    const names = [...storiesWithDeaths.keys()];
+    const names = [...crashScenarios.keys()];
     const first = seed % names.length;
     for (const name of [...names.slice(first), ...names.slice(0, first)]) {
       // A scenario that fails even without a crash becomes a case of its own, so that the summary shows the reason.
-      const writes = await storyOf(name).told.then(
+      const writes = await findScenario(name).baseline.then(
         (played) => played.writes,
         () => undefined,
       );
       if (writes === undefined) yield name;
-      else for (const death of everyDeathOf(writes)) yield `${name}${SEPARATOR}${death}`;
+      else for (const death of allCrashPoints(writes)) yield `${name}${SEPARATOR}${death}`;
     }
   },
-  play: async (name) => {
-    const { story: scenario, told } = storyOf(name);
-    const { ending, writes } = await told;
-    const death = everyDeathOf(writes).find((one) => name === `${scenario.name}${SEPARATOR}${one}`);
+  run: async (name) => {
+    const { story: scenario, baseline } = findScenario(name);
+    const { finalState: ending, writes } = await baseline;
+    const death = allCrashPoints(writes).find((one) => name === `${scenario.name}${SEPARATOR}${one}`);
     assert.ok(death, `the scenario has no such crash point: ${name}`);
-    const { ending: found, died } = await runScenario(scenario, new Set([death]));
+    const { finalState: found, crashes: died } = await runScenario(scenario, new Set([death]));
     assert.deepEqual(died, [death]);
     assert.deepEqual(found, ending);
   },
@@ -114,11 +117,11 @@ const model: Soak = {
       for (const name of sweepNames) yield `${name}${SEPARATOR}${states} states`;
     }
   },
-  play: async (name) => {
-    const { what, rest } = partsOf(name, sweepNames);
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, sweepNames);
     const sweep = sweeps.find((one) => one.name === what) as Sweep;
     const { violation } = exploreModel(sweep, REAL_PLANNER, { states: numberIn(rest) });
-    if (violation !== undefined) throw new Error(`${violation.why}\n\n${violation.story}`);
+    if (violation !== undefined) throw new Error(`${violation.why}\n\n${violation.scenario}`);
   },
 };
 
@@ -129,8 +132,8 @@ const runTestFile = async (file: string, chosen: Readonly<Record<string, string>
     env: { ...process.env, ...chosen },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const [code, said] = await Promise.all([once(child, 'close'), text(child.stdout)]);
-  assert.deepEqual(code, [0, null], `${file} failed\n${said}`);
+  const [code, output] = await Promise.all([once(child, 'close'), text(child.stdout)]);
+  assert.deepEqual(code, [0, null], `${file} failed\n${output}`);
 };
 
 const propertyTests = globSync('**/*.test.ts', { cwd: root, exclude: ['node_modules/**', 'build/**'] })
@@ -140,8 +143,8 @@ const propertyTests = globSync('**/*.test.ts', { cwd: root, exclude: ['node_modu
 const properties: Soak = {
   what: 'the fast-check property tests, with new input each time',
   cases: (seed) => seeded(propertyTests, seed),
-  play: async (name) => {
-    const { what, rest } = partsOf(name, propertyTests);
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, propertyTests);
     await runTestFile(what, { PROPERTY_SEED: String(numberIn(rest)) });
   },
 };
@@ -154,8 +157,8 @@ const kills: Soak = {
   what: 'random kills on a real cluster, as in test/e2e/faults; the seed determines what is killed and when',
   onCluster: true,
   cases: (seed) => seeded(KILLS, seed),
-  play: async (name) => {
-    const { what, rest } = partsOf(name, KILLS);
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, KILLS);
     await installOperator(await connect());
     await runTestFile(`test/e2e/faults/${what}.test.ts`, {
       ETCD_OPERATOR_KILL_SEED: String(numberIn(rest)),

@@ -7,7 +7,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { type Frozen, membersIn, pipelineOf } from './pipeline.ts';
+import { type Frozen, loadPipeline, membersIn } from './pipeline.ts';
 import { CLUSTERS } from './specs.ts';
 
 const [name] = process.argv.slice(2);
@@ -24,7 +24,7 @@ try {
   const { templateHash, restartHash } = (await import(
     join(sources, 'runtime/controllers/template-hash.ts')
   )) as typeof import('../../runtime/controllers/template-hash.ts');
-  const render = pipelineOf(sources, compose);
+  const render = loadPipeline(sources, compose);
   const lines = Object.entries(CLUSTERS)
     .filter(([, { needs }]) => needs === undefined || existsSync(join(sources, needs)))
     .map(([name, { needs: _, ...cluster }]) => {

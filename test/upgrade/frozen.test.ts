@@ -9,10 +9,10 @@ import { describe, test } from 'node:test';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { compose } from '../../functions/steps.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
-import { type Composed, type Frozen, membersIn, pipelineOf, running } from './pipeline.ts';
+import { type Composed, type Frozen, loadPipeline, membersIn, running } from './pipeline.ts';
 
 const here = import.meta.dirname;
-const render = pipelineOf(join(here, '../..'), compose);
+const render = loadPipeline(join(here, '../..'), compose);
 const files = readdirSync(here).filter((file) => file.endsWith('.jsonl'));
 
 /**

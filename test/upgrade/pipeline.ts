@@ -21,7 +21,7 @@ export type Composed = { readonly quorum?: EtcdQuorum; readonly [key: `member-${
 export type Pipeline = (cluster: Cluster, observed?: Composed, orphans?: readonly EtcdMember[]) => Composed;
 
 /** @param root the directory with the sources that `compose` was loaded from */
-export function pipelineOf(root: string, compose: Compose): Pipeline {
+export function loadPipeline(root: string, compose: Compose): Pipeline {
   const composition = parse(readFileSync(join(root, 'compositions/etcdcluster.yaml'), 'utf8')) as {
     spec: { pipeline: { input: Struct }[] };
   };

@@ -11,10 +11,10 @@ import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { compose } from '../../functions/steps.ts';
 import { restartHash } from '../../runtime/controllers/template-hash.ts';
-import { type Cluster, type Composed, type Frozen, membersIn, pipelineOf, running } from './pipeline.ts';
+import { type Cluster, type Composed, type Frozen, loadPipeline, membersIn, running } from './pipeline.ts';
 
 const MIB = 1 << 20;
-const render = pipelineOf(join(import.meta.dirname, '../..'), compose);
+const render = loadPipeline(join(import.meta.dirname, '../..'), compose);
 const [line = ''] = readFileSync(join(import.meta.dirname, 'eefc313.jsonl'), 'utf8').split('\n');
 const old = JSON.parse(line) as Frozen;
 

@@ -1,13 +1,18 @@
 /** `kubectl etcd certs`: shows when a cluster's certificates expire and what renews them. */
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { type Command, reporting } from '../../cli/command.ts';
-import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
+import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
 import type { Read } from '../../cluster/observed.ts';
-import { type ClusterCertificates, certificatesCode, certificatesOf, type IssuedCertificate } from './model.ts';
+import {
+  buildCertificateReport,
+  type ClusterCertificates,
+  certificatesExitCode,
+  type IssuedCertificate,
+} from './model.ts';
 import { certificatesText } from './text.ts';
 
 export const readIssued = (reader: Reader, namespace: string): Promise<Read<readonly IssuedCertificate[]>> =>
-  attempt(
+  tryRead(
     'cert-manager renewal times',
     `list certificates in namespace ${namespace}`,
     reader.kube
@@ -18,9 +23,9 @@ export const readIssued = (reader: Reader, namespace: string): Promise<Read<read
 export const certs: Command = {
   name: 'certs',
   summary: "Show when a cluster's certificates expire and how they are renewed",
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
-  options: [{ flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' }],
-  more: `
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  options: [{ flags: '-w, --watch', description: 'Refresh every two seconds until interrupted' }],
+  helpFooter: `
 Exit codes:
   0  All certificates are valid
   1  The state could not be determined
@@ -28,11 +33,11 @@ Exit codes:
   run: reporting<ClusterCertificates>({
     report: async (ctx, { name = '' }) => {
       const connection = await ctx.connect();
-      const reader = readerOf(connection, ctx);
+      const reader = createReader(connection, ctx);
       const observed = await readCluster(reader, connection.namespace, name, ctx.now);
-      return certificatesOf(observed, await readIssued(reader, connection.namespace));
+      return buildCertificateReport(observed, await readIssued(reader, connection.namespace));
     },
     text: certificatesText,
-    exitCode: certificatesCode,
+    exitCode: certificatesExitCode,
   }),
 };

@@ -1,7 +1,7 @@
 /** Builds the result of `certs`: a cluster's certificates, when they expire and who renews them. No Secret is read. */
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
-import { type Cause, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
+import { type Cause, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -45,9 +45,9 @@ export type ClusterCertificates = {
   readonly notShown: readonly NotShown[];
 };
 
-type Used = { readonly purpose: string; readonly secret: string | undefined; readonly source: string };
+type CertificateUse = { readonly purpose: string; readonly secret: string | undefined; readonly source: string };
 
-const usedIn = ({ client, peer }: EtcdQuorumTls): readonly Used[] => [
+const certificatesInUse = ({ client, peer }: EtcdQuorumTls): readonly CertificateUse[] => [
   ...(client === undefined
     ? []
     : [
@@ -58,12 +58,15 @@ const usedIn = ({ client, peer }: EtcdQuorumTls): readonly Used[] => [
   ...(peer === undefined ? [] : [{ purpose: 'peer certificate', secret: peer.secretName, source: peer.source }]),
 ];
 
-const problemOf = ({ status }: IssuedCertificate): Cause | undefined => {
+const issuanceProblem = ({ status }: IssuedCertificate): Cause | undefined => {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'False' ? causeOf({ ...ready, reason: ready.reason ?? 'NotReady' }) : undefined;
 };
 
-const infoOf = (issued: readonly IssuedCertificate[], { purpose, secret, source }: Used): CertificateInfo[] => {
+const buildCertificateInfo = (
+  issued: readonly IssuedCertificate[],
+  { purpose, secret, source }: CertificateUse,
+): CertificateInfo[] => {
   if (secret === undefined) return [];
   const found = issued.find(({ spec }) => spec?.secretName === secret);
   const { notAfter, renewalTime } = found?.status ?? {};
@@ -76,27 +79,27 @@ const infoOf = (issued: readonly IssuedCertificate[], { purpose, secret, source 
       ...present({
         endsAt: notAfter,
         renewedAt: renewalTime,
-        problem: found === undefined ? undefined : problemOf(found),
+        problem: found === undefined ? undefined : issuanceProblem(found),
       }),
     },
   ];
 };
 
-export const certificatesOf = (
+export const buildCertificateReport = (
   observed: ObservedCluster,
   issued: Read<readonly IssuedCertificate[]>,
 ): ClusterCertificates => {
   const quorum = ifKnown(observed.quorum);
-  const used = usedIn(quorum?.spec.tls ?? {});
+  const used = certificatesInUse(quorum?.spec.tls ?? {});
   const isIssued = used.some(({ source }) => source === 'CertManager');
-  const valid = conditionsOf(ifKnown(observed.etcdCluster), quorum).get('CertificatesValid');
+  const valid = mergeConditions(ifKnown(observed.etcdCluster), quorum).get('CertificatesValid');
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'ClusterCertificates',
     name: observed.name,
     namespace: observed.namespace,
     at: new Date(observed.now).toISOString(),
-    items: used.flatMap((one) => infoOf(ifKnown(issued) ?? [], one)),
+    items: used.flatMap((one) => buildCertificateInfo(ifKnown(issued) ?? [], one)),
     ...present({
       firstEndsAt: quorum?.status?.certificatesExpireAt,
       problem: valid?.status === 'False' ? causeOf(valid) : undefined,
@@ -107,9 +110,10 @@ export const certificatesOf = (
 };
 
 /** 2 if a certificate is invalid, was not renewed in time or has expired. */
-export const certificatesCode = ({ items, firstEndsAt, problem, at, notShown }: ClusterCertificates): ExitCode => {
-  const isLate = (time: string | undefined): boolean => time !== undefined && Date.parse(time) <= Date.parse(at);
+export const certificatesExitCode = ({ items, firstEndsAt, problem, at, notShown }: ClusterCertificates): ExitCode => {
+  const hasExpired = (time: string | undefined): boolean => time !== undefined && Date.parse(time) <= Date.parse(at);
   const isBad = problem !== undefined && problem.reason !== 'CaChanging';
-  if (isBad || isLate(firstEndsAt) || items.some((one) => one.problem !== undefined || isLate(one.endsAt))) return 2;
+  if (isBad || hasExpired(firstEndsAt) || items.some((one) => one.problem !== undefined || hasExpired(one.endsAt)))
+    return 2;
   return notShown.length > 0 && firstEndsAt === undefined ? 1 : 0;
 };

@@ -1,10 +1,11 @@
 /** Formats the output of `certs`. */
 
-import { inFull, notShownText } from '../../cluster/status-text.ts';
-import { type Cell, distance, labelled, type Page, sections, table } from '../../util/terminal.ts';
+import { formatCause, notShownText } from '../../cluster/status-text.ts';
+import { type Cell, formatRelative, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import type { ClusterCertificates } from './model.ts';
 
-const when = (now: number, time: string | undefined): string => (time === undefined ? '-' : distance(now, time));
+const relativeTime = (now: number, time: string | undefined): string =>
+  time === undefined ? '-' : formatRelative(now, time);
 
 export const certificatesText = (page: Page, report: ClusterCertificates): string => {
   const { items, name, problem, firstEndsAt, notShown } = report;
@@ -20,24 +21,29 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
           ['SECRET', 'EXPIRES', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],
           items.map(({ secret, endsAt, renewedBy, renewedAt, purpose }): Cell[] => [
             secret,
-            { text: when(now, endsAt), tone: endsAt !== undefined && Date.parse(endsAt) <= now ? 'bad' : undefined },
+            {
+              text: relativeTime(now, endsAt),
+              tone: endsAt !== undefined && Date.parse(endsAt) <= now ? 'bad' : undefined,
+            },
             renewedBy,
-            when(now, renewedAt),
+            relativeTime(now, renewedAt),
             purpose,
           ]),
         ),
     firstEndsAt === undefined
       ? []
-      : labelled(page, 'In use', [`the earliest certificate expiry is ${firstEndsAt} (${distance(now, firstEndsAt)})`]),
+      : labelled(page, 'In use', [
+          `the earliest certificate expiry is ${firstEndsAt} (${formatRelative(now, firstEndsAt)})`,
+        ]),
     isOwn
       ? labelled(page, 'To renew', [
           'Put a new certificate into the same Secret before the old one expires. The members load it without a restart.',
         ])
       : [],
     items.flatMap((one) =>
-      one.problem === undefined ? [] : labelled(page, '', [`${one.secret}: ${inFull(now, one.problem)}`], 'bad'),
+      one.problem === undefined ? [] : labelled(page, '', [`${one.secret}: ${formatCause(now, one.problem)}`], 'bad'),
     ),
-    problem === undefined ? [] : labelled(page, 'Problem', [inFull(now, problem)], 'bad'),
+    problem === undefined ? [] : labelled(page, 'Problem', [formatCause(now, problem)], 'bad'),
     notShownText(page, notShown),
   );
 };

@@ -1,16 +1,16 @@
 /** `kubectl etcd check`: verifies the operator's prerequisites and its installation. */
 import release from '../../../package.json' with { type: 'json' };
 import { type Command, reporting } from '../../cli/command.ts';
-import { readerOf } from '../../cli/read.ts';
-import { CHECK_CODES, checksOf, type InstallationCheck } from './model.ts';
-import { readGround, readOperator } from './read-installation.ts';
+import { createReader } from '../../cli/read.ts';
+import { CHECK_EXIT_CODES, type InstallationCheck, runChecks } from './model.ts';
+import { readOperator, readPrerequisites } from './read-installation.ts';
 import { checkText } from './text.ts';
 
 export const check: Command = {
   name: 'check',
   summary: "Check the operator's prerequisites and installation",
-  options: [{ flags: '--before-install', what: 'Check only the prerequisites' }],
-  more: `
+  options: [{ flags: '--before-install', description: 'Check only the prerequisites' }],
+  helpFooter: `
 This command is read-only.
 
 Exit codes:
@@ -20,14 +20,14 @@ Exit codes:
   run: reporting<InstallationCheck>({
     report: async (ctx, { options }) => {
       const connection = await ctx.connect();
-      const reader = readerOf(connection, ctx);
-      const ground = await readGround(connection, reader, `v${release.version}`, ctx.now());
-      return checksOf(
-        ground,
-        options.beforeInstall === true ? undefined : await readOperator(connection, reader, ground),
+      const reader = createReader(connection, ctx);
+      const prerequisites = await readPrerequisites(connection, reader, `v${release.version}`, ctx.now());
+      return runChecks(
+        prerequisites,
+        options.beforeInstall === true ? undefined : await readOperator(connection, reader, prerequisites),
       );
     },
     text: checkText,
-    exitCode: ({ result }) => CHECK_CODES[result],
+    exitCode: ({ result }) => CHECK_EXIT_CODES[result],
   }),
 };

@@ -13,7 +13,7 @@ export type ObservedDeployment = {
 };
 
 /** The prerequisites of an installation. */
-export type ObservedGround = {
+export type ObservedPrerequisites = {
   readonly now: number;
   /** The plugin's version. */
   readonly client: string;
@@ -51,7 +51,7 @@ export type ObservedOperator = {
    */
   readonly guardFor: Read<readonly string[] | undefined>;
   /** Whether Crossplane may create EtcdMembers and the controller may create Pods. */
-  readonly rights: Read<readonly ObservedPermission[]>;
+  readonly permissions: Read<readonly ObservedPermission[]>;
   readonly policies: Read<number>;
   /** How many clusters get their certificates from cert-manager. */
   readonly certificateSets: Read<number>;

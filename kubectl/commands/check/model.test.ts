@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { known } from '../../cluster/observed.ts';
-import { isOlder, NEEDED } from '../version/model.ts';
-import type { ObservedGround, ObservedOperator } from './installation.ts';
-import { CHECK_CODES, type Check, checksOf } from './model.ts';
+import { isOlder, MIN_VERSIONS } from '../version/model.ts';
+import type { ObservedOperator, ObservedPrerequisites } from './installation.ts';
+import { CHECK_EXIT_CODES, type Check, runChecks } from './model.ts';
 import { checkText } from './text.ts';
 
 const NOW = Date.parse('2026-01-01T00:00:10Z');
@@ -18,7 +18,7 @@ const standard = {
   ...{ provisioner: 'x', volumeBindingMode: 'WaitForFirstConsumer', allowVolumeExpansion: true },
 };
 
-const ground: ObservedGround = {
+const prerequisites: ObservedPrerequisites = {
   now: NOW,
   client: 'v0.1.0',
   kubernetes: known('v1.35.4'),
@@ -39,21 +39,25 @@ const operator: ObservedOperator = {
   runtime: known({ ...crossplane, image: 'ghcr.io/etcd-operator/etcd-operator-runtime:v0.1.0', wanted: 2, ready: 2 }),
   runtimeSeenAt: known('2026-01-01T00:00:00Z'),
   guardFor: known(['system:serviceaccount:crossplane-system:crossplane']),
-  rights: known([{ account: 'a', to: 'create pods', allowed: true }]),
+  permissions: known([{ account: 'a', to: 'create pods', allowed: true }]),
   policies: known(1),
   certificateSets: known(0),
 };
 
 const missing = { known: false, missing: { what: '', why: 'you lack permission to list' } } as const;
 
-const without = (result: Check['result'], given: ObservedGround, installed: ObservedOperator | undefined): string[] =>
-  checksOf(given, installed).groups.flatMap(({ checks }) =>
+const checksWithResult = (
+  result: Check['result'],
+  given: ObservedPrerequisites,
+  installed: ObservedOperator | undefined,
+): string[] =>
+  runChecks(given, installed).groups.flatMap(({ checks }) =>
     checks.flatMap((one) => (one.result === result ? [one.name] : [])),
   );
 
 describe('kubectl etcd check', () => {
   it('passes for a correct installation', () => {
-    const report = checksOf(ground, operator);
+    const report = runChecks(prerequisites, operator);
     assert.equal(report.result, 'Good', JSON.stringify(report, undefined, 1));
     assert.match(
       checkText({ width: 100, colours: false }, report),
@@ -63,8 +67,8 @@ describe('kubectl etcd check', () => {
 
   it('detects each problem that stops the operator from working, and suggests a fix', () => {
     const { value: found } = operator.function as { value: { package: string } };
-    const ill = [{ type: 'Installed', status: 'False', reason: 'UnpackFailed', message: 'no such image' }];
-    const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
+    const unhealthy = [{ type: 'Installed', status: 'False', reason: 'UnpackFailed', message: 'no such image' }];
+    const cases: readonly [string, Partial<ObservedPrerequisites>, Partial<ObservedOperator>][] = [
       ['version', { kubernetes: known('v1.29.9') }, {}],
       ['API', { served: known(new Set(['etcd-operator.cozystack.io/v1alpha2'])) }, {}],
       ['version', { crossplane: known([{ ...crossplane, image: 'crossplane:v2.3.4' }]) }, {}],
@@ -74,29 +78,29 @@ describe('kubectl etcd check', () => {
       ['definitions', {}, { missingKinds: known(['EtcdDefrag']) }],
       ['composition', {}, { composition: known(undefined) }],
       ['function', {}, { function: known(undefined) }],
-      ['function', {}, { function: known({ ...found, conditions: ill }) }],
+      ['function', {}, { function: known({ ...found, conditions: unhealthy }) }],
       ['runtime', {}, { runtime: known(undefined) }],
       ['runtime', {}, { runtime: known({ ...crossplane, wanted: 0, ready: 0 }) }],
       ['lease', {}, { runtimeSeenAt: known('2025-12-31T00:00:00Z') }],
       ['lease', {}, { runtimeSeenAt: known(undefined) }],
-      ['rights', {}, { rights: known([{ account: 'a', to: 'create pods', allowed: false }]) }],
+      ['rights', {}, { permissions: known([{ account: 'a', to: 'create pods', allowed: false }]) }],
       ['guard', {}, { guardFor: known(undefined) }],
     ];
     for (const [name, wrong, broken] of cases) {
       const given = [
-        { ...ground, ...wrong },
+        { ...prerequisites, ...wrong },
         { ...operator, ...broken },
       ] as const;
-      assert.deepEqual(without('Bad', ...given), [name], JSON.stringify([wrong, broken]));
-      const report = checksOf(...given);
-      assert.equal(CHECK_CODES[report.result], 2);
+      assert.deepEqual(checksWithResult('Bad', ...given), [name], JSON.stringify([wrong, broken]));
+      const report = runChecks(...given);
+      assert.equal(CHECK_EXIT_CODES[report.result], 2);
       assert.match(checkText({ width: 100, colours: false }, report), /FAILED .*\n(?: +\S.*\n)*? +-> \w/);
     }
   });
 
   it('warns about a configuration that works but has drawbacks', () => {
     const early = { ...standard, volumeBindingMode: 'Immediate' };
-    const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
+    const cases: readonly [string, Partial<ObservedPrerequisites>, Partial<ObservedOperator>][] = [
       ['binding', { storageClasses: known([early]) }, {}],
       ['binding', { storageClasses: known([early]), zones: undefined }, {}],
       ['growth', { storageClasses: known([{ ...standard, allowVolumeExpansion: false }]) }, {}],
@@ -106,49 +110,56 @@ describe('kubectl etcd check', () => {
     ];
     for (const [name, wrong, broken] of cases) {
       const given = [
-        { ...ground, ...wrong },
+        { ...prerequisites, ...wrong },
         { ...operator, ...broken },
       ] as const;
-      assert.deepEqual([without('Warning', ...given), checksOf(...given).result], [[name], 'Warning']);
+      assert.deepEqual([checksWithResult('Warning', ...given), runChecks(...given).result], [[name], 'Warning']);
     }
-    assert.deepEqual(without('Warning', { ...ground, storageClasses: known([early]), zones: 1 }, operator), []);
+    assert.deepEqual(
+      checksWithResult('Warning', { ...prerequisites, storageClasses: known([early]), zones: 1 }, operator),
+      [],
+    );
   });
 
   it('checks for admin permissions only before the installation', () => {
-    const tenant = { ...ground, isAdmin: known(false) };
-    assert.deepEqual(without('Warning', tenant, undefined), ['your rights']);
-    assert.deepEqual(without('Warning', tenant, operator), []);
+    const tenant = { ...prerequisites, isAdmin: known(false) };
+    assert.deepEqual(checksWithResult('Warning', tenant, undefined), ['your rights']);
+    assert.deepEqual(checksWithResult('Warning', tenant, operator), []);
   });
 
   it('reports a check as unknown if a permission is missing, and still shows the rest', () => {
-    const report = checksOf({ ...ground, storageClasses: missing }, operator);
-    assert.deepEqual([report.result, CHECK_CODES[report.result]], ['Unknown', 1]);
+    const report = runChecks({ ...prerequisites, storageClasses: missing }, operator);
+    assert.deepEqual([report.result, CHECK_EXIT_CODES[report.result]], ['Unknown', 1]);
     assert.match(
       checkText({ width: 100, colours: false }, report),
       /unknown +default class +you lack permission to list/,
     );
-    assert.deepEqual(without('Unknown', { ...ground, storageClasses: missing }, operator), ['default class']);
+    assert.deepEqual(checksWithResult('Unknown', { ...prerequisites, storageClasses: missing }, operator), [
+      'default class',
+    ]);
     // Clusters that could not be counted may need cert-manager, which is not installed.
-    assert.deepEqual(without('Unknown', ground, { ...operator, certificateSets: missing }), ['cert-manager']);
+    assert.deepEqual(checksWithResult('Unknown', prerequisites, { ...operator, certificateSets: missing }), [
+      'cert-manager',
+    ]);
   });
 
   it('checks only the prerequisites before the installation', () => {
     const served = known(new Set(['apiextensions.crossplane.io/v2']));
-    const early = checksOf({ ...ground, served }, undefined);
+    const early = runChecks({ ...prerequisites, served }, undefined);
     assert.deepEqual(
       [early.result, early.groups.map(({ name }) => name)],
       ['Good', ['Kubernetes', 'Crossplane', 'Storage']],
     );
     const absent = { ...operator, certificateSets: missing, guardFor: missing };
-    assert.deepEqual(without('Bad', { ...ground, served }, absent), ['installed']);
-    assert.deepEqual(without('Unknown', { ...ground, served }, absent), []);
-    const elsewhere = { ...ground, served, crossplane: known([{ ...crossplane, namespace: 'upbound' }]) };
-    assert.deepEqual(without('Warning', elsewhere, undefined), ['account']);
+    assert.deepEqual(checksWithResult('Bad', { ...prerequisites, served }, absent), ['installed']);
+    assert.deepEqual(checksWithResult('Unknown', { ...prerequisites, served }, absent), []);
+    const elsewhere = { ...prerequisites, served, crossplane: known([{ ...crossplane, namespace: 'upbound' }]) };
+    assert.deepEqual(checksWithResult('Warning', elsewhere, undefined), ['account']);
   });
 
   it('requires the same versions as the Helm chart, the packages and the installation guide', async () => {
     const read = (path: string) => readFile(join(import.meta.dirname, '../../..', path), 'utf8');
-    const { kubernetes, crossplane: needed } = NEEDED;
+    const { kubernetes, crossplane: needed } = MIN_VERSIONS;
     assert.ok((await read('deploy/chart/Chart.yaml')).includes(`kubeVersion: '>=${kubernetes}.0-0'`));
     assert.ok((await read('deploy/chart/templates/preflight.yaml')).includes(`$needed := "${needed}"`));
     for (const path of ['deploy/configuration/crossplane.yaml', 'functions/package/crossplane.yaml']) {

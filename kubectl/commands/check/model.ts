@@ -8,8 +8,8 @@ import { runtimeProblem } from '../../advice/explain.ts';
 import type { ExitCode } from '../../cluster/health.ts';
 import { ifKnown, known, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { isOlder, minorOf, NEEDED, tagOf } from '../version/model.ts';
-import type { ObservedDeployment, ObservedFunction, ObservedGround, ObservedOperator } from './installation.ts';
+import { isOlder, MIN_VERSIONS, minorOf, tagOf } from '../version/model.ts';
+import type { ObservedDeployment, ObservedFunction, ObservedOperator, ObservedPrerequisites } from './installation.ts';
 
 /** `Warning`: the operator works, with drawbacks. `Unknown`: a permission is missing or a request failed. */
 export type Result = 'Good' | 'Warning' | 'Bad' | 'Unknown';
@@ -34,20 +34,20 @@ export type InstallationCheck = {
   readonly groups: readonly CheckGroup[];
 };
 
-type Verdict = Omit<Check, 'name'>;
+type CheckOutcome = Omit<Check, 'name'>;
 
-const good = (says: string): Verdict => ({ result: 'Good', says });
-const warning = (says: string, todo: string): Verdict => ({ result: 'Warning', says, todo });
-const bad = (says: string, todo: string): Verdict => ({ result: 'Bad', says, todo });
+const good = (says: string): CheckOutcome => ({ result: 'Good', says });
+const warning = (says: string, todo: string): CheckOutcome => ({ result: 'Warning', says, todo });
+const bad = (says: string, todo: string): CheckOutcome => ({ result: 'Bad', says, todo });
 
-const check = <T>(name: string, read: Read<T>, judge: (value: T) => Verdict): Check => ({
+const check = <T>(name: string, read: Read<T>, evaluate: (value: T) => CheckOutcome): Check => ({
   name,
-  ...(read.known ? judge(read.value) : { result: 'Unknown', says: read.missing.why }),
+  ...(read.known ? evaluate(read.value) : { result: 'Unknown', says: read.missing.why }),
 });
 
 const INSTALL = 'reinstall the operator: docs/getting-started/installation.md';
 
-const version = (what: string, found: string, needed: string): Verdict => {
+const checkVersion = (what: string, found: string, needed: string): CheckOutcome => {
   const older = isOlder(found, needed);
   if (older === undefined) {
     return warning(`cannot determine the version from ${found}`, `check that ${what} is ${needed} or later`);
@@ -58,7 +58,7 @@ const version = (what: string, found: string, needed: string): Verdict => {
 const accountOf = ({ namespace, account }: ObservedDeployment): string =>
   `system:serviceaccount:${namespace}:${account}`;
 
-const USUAL_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
+const DEFAULT_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
 const ACCOUNT_TODO =
   'set the chart values crossplane.namespace and crossplane.serviceAccount: docs/getting-started/installation.md#what-can-differ-in-your-cluster';
 
@@ -69,20 +69,23 @@ const accountCheck = (
   crossplane: ObservedDeployment | undefined,
   operator: ObservedOperator | undefined,
 ): Check | undefined => {
-  const allowed = operator === undefined ? [USUAL_ACCOUNT] : ifKnown(operator.guardFor);
+  const allowed = operator === undefined ? [DEFAULT_ACCOUNT] : ifKnown(operator.guardFor);
   if (crossplane === undefined || allowed === undefined) return undefined;
   const account = accountOf(crossplane);
   if (allowed.includes(account)) return { name: 'account', ...good(account) };
   // Before the installation this is only a warning, because a chart value fixes it.
-  const judge = operator === undefined ? warning : bad;
+  const evaluate = operator === undefined ? warning : bad;
   return {
     name: 'account',
-    ...judge(`Crossplane runs as ${account}, which is not allowed to write EtcdMembers`, ACCOUNT_TODO),
+    ...evaluate(`Crossplane runs as ${account}, which is not allowed to write EtcdMembers`, ACCOUNT_TODO),
   };
 };
 
-const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: ObservedOperator | undefined): Check[] => {
-  const needed = `${NEEDED.crossplane} or later`;
+const crossplaneChecks = (
+  { served, crossplane }: ObservedPrerequisites,
+  operator: ObservedOperator | undefined,
+): Check[] => {
+  const needed = `${MIN_VERSIONS.crossplane} or later`;
   const api = check('API', served, (groups) =>
     groups.has('apiextensions.crossplane.io/v2')
       ? good('Crossplane 2 is installed')
@@ -95,7 +98,7 @@ const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: Obse
     check('version', crossplane, ([found]) =>
       found === undefined
         ? warning('no Deployment has the label app=crossplane', `check that Crossplane is ${needed}`)
-        : version('Crossplane', tagOf(found.image), NEEDED.crossplane),
+        : checkVersion('Crossplane', tagOf(found.image), MIN_VERSIONS.crossplane),
     ),
     ...(account === undefined ? [] : [account]),
   ];
@@ -104,7 +107,7 @@ const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: Obse
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 const CHOOSE_CLASS = 'in spec.storage.storageClassName of each EtcdCluster, or in the defaults of an EtcdPolicy';
 
-const binding = (name: string, mode: string | undefined, zones: number | undefined): Verdict => {
+const checkBindingMode = (name: string, mode: string | undefined, zones: number | undefined): CheckOutcome => {
   if (mode === 'WaitForFirstConsumer') return good(`${name} provisions volumes where members are scheduled`);
   return zones === 1
     ? good(`${name} binds volumes immediately, and all nodes are in one zone`)
@@ -114,7 +117,7 @@ const binding = (name: string, mode: string | undefined, zones: number | undefin
       );
 };
 
-const storageChecks = ({ storageClasses, zones }: ObservedGround): Check[] => {
+const storageChecks = ({ storageClasses, zones }: ObservedPrerequisites): Check[] => {
   const main = ifKnown(storageClasses)?.find(({ metadata }) => metadata?.annotations?.[DEFAULT_CLASS] === 'true');
   const name = main?.metadata?.name ?? '';
   const chosen = check('default class', storageClasses, (all) => {
@@ -131,15 +134,19 @@ const storageChecks = ({ storageClasses, zones }: ObservedGround): Check[] => {
           `${name} does not allow volume expansion, so storage.size cannot be raised later`,
           `set allowVolumeExpansion: true in StorageClass ${name} if its driver supports it`,
         );
-  return [chosen, { name: 'binding', ...binding(name, main.volumeBindingMode, zones) }, { name: 'growth', ...growth }];
+  return [
+    chosen,
+    { name: 'binding', ...checkBindingMode(name, main.volumeBindingMode, zones) },
+    { name: 'growth', ...growth },
+  ];
 };
 
-const USUAL_DOMAIN = 'cluster.local';
+const DEFAULT_DOMAIN = 'cluster.local';
 
-const domainCheck = ({ domain }: ObservedGround, operator: ObservedOperator | undefined): Check =>
+const domainCheck = ({ domain }: ObservedPrerequisites, operator: ObservedOperator | undefined): Check =>
   check('DNS domain', domain, (found) => {
-    const set = operator === undefined ? USUAL_DOMAIN : ifKnown(operator.composition)?.clusterDomain;
-    if (found === undefined) return good(`not found in the CoreDNS configuration; assuming ${set ?? USUAL_DOMAIN}`);
+    const set = operator === undefined ? DEFAULT_DOMAIN : ifKnown(operator.composition)?.clusterDomain;
+    if (found === undefined) return good(`not found in the CoreDNS configuration; assuming ${set ?? DEFAULT_DOMAIN}`);
     return set === undefined || set === found
       ? good(found)
       : warning(
@@ -148,7 +155,7 @@ const domainCheck = ({ domain }: ObservedGround, operator: ObservedOperator | un
         );
   });
 
-const certManagerCheck = ({ served }: ObservedGround, operator: ObservedOperator | undefined): Check => {
+const certManagerCheck = ({ served }: ObservedPrerequisites, operator: ObservedOperator | undefined): Check => {
   const isInstalled = ifKnown(served)?.has('cert-manager.io/v1');
   if (isInstalled !== false) return check('cert-manager', served, () => good('installed'));
   return check('cert-manager', operator?.certificateSets ?? known(0), (users) =>
@@ -162,7 +169,7 @@ const certManagerCheck = ({ served }: ObservedGround, operator: ObservedOperator
 };
 
 /** Only a warning, because fewer permissions may suffice and a tool such as Argo CD installs with its own account. */
-const ownRightsCheck = ({ isAdmin }: ObservedGround): Check =>
+const adminCheck = ({ isAdmin }: ObservedPrerequisites): Check =>
   check('your rights', isAdmin, (hasAll) =>
     hasAll
       ? good('you have permission to install the operator')
@@ -173,7 +180,7 @@ const ownRightsCheck = ({ isAdmin }: ObservedGround): Check =>
   );
 
 /** The plugin reads what the operator writes, so both should have the same version. */
-const fitting = (client: string, image: string, says: string): Verdict =>
+const checkVersionSkew = (client: string, image: string, says: string): CheckOutcome =>
   minorOf(tagOf(image)) === minorOf(client)
     ? good(says)
     : warning(
@@ -181,23 +188,23 @@ const fitting = (client: string, image: string, says: string): Verdict =>
         'use matching versions of the plugin and the operator',
       );
 
-const functionVerdict = (client: string, found: ObservedFunction | undefined): Verdict => {
+const checkFunction = (client: string, found: ObservedFunction | undefined): CheckOutcome => {
   if (found === undefined)
     return bad('the Function function-etcd is missing, so EtcdClusters are not reconciled', INSTALL);
-  const ill = ['Installed', 'Healthy']
+  const failing = ['Installed', 'Healthy']
     .map((type) => found.conditions.find((one) => one.type === type) ?? { type, status: 'Unknown', reason: '' })
     .find(({ status }) => status !== 'True');
   // When installed with the Configuration package, the function is referenced by digest and has no version tag.
-  if (ill === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, pinned by digest');
-  if (ill === undefined) return fitting(client, found.package, `healthy, ${tagOf(found.package)}`);
-  const why = [ill.reason, ill.message ?? ''].filter((part) => part !== '').join(': ');
+  if (failing === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, pinned by digest');
+  if (failing === undefined) return checkVersionSkew(client, found.package, `healthy, ${tagOf(found.package)}`);
+  const why = [failing.reason, failing.message ?? ''].filter((part) => part !== '').join(': ');
   return bad(
-    `not ${ill.type.toLowerCase()}, so EtcdClusters are not reconciled${why === '' ? '' : `. ${why}`}`,
+    `not ${failing.type.toLowerCase()}, so EtcdClusters are not reconciled${why === '' ? '' : `. ${why}`}`,
     'check its status: kubectl describe function.pkg -l app.kubernetes.io/part-of=etcd-operator',
   );
 };
 
-const runtimeVerdict = (client: string, found: ObservedDeployment | undefined): Verdict => {
+const checkController = (client: string, found: ObservedDeployment | undefined): CheckOutcome => {
   if (found === undefined) {
     return bad(
       `the controller Deployment is missing from namespace ${SYSTEM_NAMESPACE}, so members are not repaired`,
@@ -206,7 +213,7 @@ const runtimeVerdict = (client: string, found: ObservedDeployment | undefined): 
   }
   const { ready, wanted, image } = found;
   const says = `${ready} of ${wanted} Pods are ready, ${tagOf(image)}`;
-  if (ready > 0 && ready >= wanted) return fitting(client, image, says);
+  if (ready > 0 && ready >= wanted) return checkVersionSkew(client, image, says);
   if (wanted === 0) {
     return bad(
       'scaled to 0 replicas, so members are not repaired',
@@ -217,7 +224,7 @@ const runtimeVerdict = (client: string, found: ObservedDeployment | undefined): 
   return ready === 0 ? bad(says, todo) : warning(says, todo);
 };
 
-const operatorChecks = ({ now, client, served }: ObservedGround, operator: ObservedOperator): Check[] => {
+const operatorChecks = ({ now, client, served }: ObservedPrerequisites, operator: ObservedOperator): Check[] => {
   if (ifKnown(served)?.has(API_VERSION) === false) {
     return [
       {
@@ -237,16 +244,16 @@ const operatorChecks = ({ now, client, served }: ObservedGround, operator: Obser
         ? bad('there is no Composition for EtcdClusters', INSTALL)
         : good('installed for EtcdClusters'),
     ),
-    check('function', operator.function, (found) => functionVerdict(client, found)),
-    check('runtime', operator.runtime, (found) => runtimeVerdict(client, found)),
+    check('function', operator.function, (found) => checkFunction(client, found)),
+    check('runtime', operator.runtime, (found) => checkController(client, found)),
     check('lease', operator.runtimeSeenAt, (seenAt) => {
       const problem = runtimeProblem(now, seenAt);
       if (seenAt !== undefined && problem === undefined) return good('held by a controller Pod');
       const todo = `check the operator logs: kubectl logs ${RUNTIME_PODS} --tail=50 -n ${SYSTEM_NAMESPACE}`;
       return bad(problem ?? 'never acquired by a controller Pod', todo);
     }),
-    check('rights', operator.rights, (rights) => {
-      const lacking = rights
+    check('rights', operator.permissions, (permissions) => {
+      const lacking = permissions
         .filter(({ allowed }) => !allowed)
         .map(({ account, to }) => `${account} lacks permission to ${to}`);
       return lacking.length === 0
@@ -272,32 +279,37 @@ const operatorChecks = ({ now, client, served }: ObservedGround, operator: Obser
 const WORST_FIRST = ['Bad', 'Unknown', 'Warning', 'Good'] as const satisfies readonly Result[];
 
 /** Without `operator`, only the prerequisites are checked. */
-export const checksOf = (ground: ObservedGround, operator: ObservedOperator | undefined): InstallationCheck => {
+export const runChecks = (
+  prerequisites: ObservedPrerequisites,
+  operator: ObservedOperator | undefined,
+): InstallationCheck => {
   // If the operator is not installed, Kubernetes and Crossplane are checked as with --before-install.
-  const installed = ifKnown(ground.served)?.has(API_VERSION) === false ? undefined : operator;
+  const installed = ifKnown(prerequisites.served)?.has(API_VERSION) === false ? undefined : operator;
   const groups: CheckGroup[] = [
     {
       name: 'Kubernetes',
       checks: [
-        check('version', ground.kubernetes, (found) => version('Kubernetes', found, NEEDED.kubernetes)),
-        domainCheck(ground, installed),
-        certManagerCheck(ground, installed),
-        ...(installed === undefined ? [ownRightsCheck(ground)] : []),
+        check('version', prerequisites.kubernetes, (found) =>
+          checkVersion('Kubernetes', found, MIN_VERSIONS.kubernetes),
+        ),
+        domainCheck(prerequisites, installed),
+        certManagerCheck(prerequisites, installed),
+        ...(installed === undefined ? [adminCheck(prerequisites)] : []),
       ],
     },
-    { name: 'Crossplane', checks: crossplaneChecks(ground, installed) },
-    { name: 'Storage', checks: storageChecks(ground) },
-    ...(operator === undefined ? [] : [{ name: 'Operator', checks: operatorChecks(ground, operator) }]),
+    { name: 'Crossplane', checks: crossplaneChecks(prerequisites, installed) },
+    { name: 'Storage', checks: storageChecks(prerequisites) },
+    ...(operator === undefined ? [] : [{ name: 'Operator', checks: operatorChecks(prerequisites, operator) }]),
   ];
   const results = new Set(groups.flatMap(({ checks }) => checks.map(({ result }) => result)));
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'InstallationCheck',
-    at: new Date(ground.now).toISOString(),
+    at: new Date(prerequisites.now).toISOString(),
     beforeInstall: operator === undefined,
     result: WORST_FIRST.find((one) => results.has(one)) ?? 'Unknown',
     groups,
   };
 };
 
-export const CHECK_CODES: Readonly<Record<Result, ExitCode>> = { Good: 0, Warning: 0, Unknown: 1, Bad: 2 };
+export const CHECK_EXIT_CODES: Readonly<Record<Result, ExitCode>> = { Good: 0, Warning: 0, Unknown: 1, Bad: 2 };

@@ -4,16 +4,16 @@ import { API_VERSION, GROUP, VERSION } from '../../../api/names.ts';
 import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import type { Connection } from '../../cli/command.ts';
-import { attempt, type Reader } from '../../cli/read.ts';
-import { type Composition, compositions, stepsOf } from '../../cli/read-installed.ts';
+import { type Reader, tryRead } from '../../cli/read.ts';
+import { type Composition, compositions, operatorSteps } from '../../cli/read-installed.ts';
 import type { Condition } from '../../cluster/health.ts';
 import { ifKnown, known, type Read } from '../../cluster/observed.ts';
 import type {
   ObservedDeployment,
   ObservedFunction,
-  ObservedGround,
   ObservedOperator,
   ObservedPermission,
+  ObservedPrerequisites,
 } from './installation.ts';
 
 type Package = KubeObject & {
@@ -24,15 +24,15 @@ type AdmissionPolicy = KubeObject & {
   readonly spec?: { readonly matchConditions?: readonly { readonly expression: string }[] };
 };
 
-const ofCluster = <T extends KubeObject>(group: string, plural: string, kind: string): Resource<T> => ({
+const clusterScoped = <T extends KubeObject>(group: string, plural: string, kind: string): Resource<T> => ({
   group,
   version: 'v1',
   plural,
   kind,
   namespaced: false,
 });
-const functions = ofCluster<Package>('pkg.crossplane.io', 'functions', 'Function');
-const admissionPolicies = ofCluster<AdmissionPolicy>(
+const functions = clusterScoped<Package>('pkg.crossplane.io', 'functions', 'Function');
+const admissionPolicies = clusterScoped<AdmissionPolicy>(
   'admissionregistration.k8s.io',
   'validatingadmissionpolicies',
   'ValidatingAdmissionPolicy',
@@ -45,22 +45,22 @@ export const certificateSets: Resource = {
 };
 
 /** Read helpers that report which permission is missing. */
-const readsOf = ({ kube, signal, deadlineMs }: Reader) => ({
-  one: <T extends KubeObject, R>(ref: Ref<T>, take: (object: Stored<T> | undefined) => R): Promise<Read<R>> => {
+const createReads = ({ kube, signal, deadlineMs }: Reader) => ({
+  one: <T extends KubeObject, R>(ref: Ref<T>, extract: (object: Stored<T> | undefined) => R): Promise<Read<R>> => {
     const where = ref.namespace === undefined ? '' : ` in namespace ${ref.namespace}`;
-    return attempt('', `get ${ref.resource.plural}${where}`, kube.get(ref, { signal, deadlineMs }).then(take));
+    return tryRead('', `get ${ref.resource.plural}${where}`, kube.get(ref, { signal, deadlineMs }).then(extract));
   },
   all: <T extends KubeObject, R>(
     resource: Resource<T>,
-    take: (objects: readonly Stored<T>[]) => R,
+    extract: (objects: readonly Stored<T>[]) => R,
     labelSelector?: string,
   ): Promise<Read<R>> => {
     const where = resource.namespaced ? ' in all namespaces' : '';
     const found = kube.list(resource, { labelSelector, signal, deadlineMs });
-    return attempt(
+    return tryRead(
       '',
       `list ${resource.plural}${where}`,
-      found.then(({ items }) => take(items)),
+      found.then(({ items }) => extract(items)),
     );
   },
 });
@@ -69,10 +69,10 @@ const readsOf = ({ kube, signal, deadlineMs }: Reader) => ({
  * Reads a version or discovery endpoint, which every user may access. It goes through kubectl because the Kubernetes
  * port only reads objects.
  */
-const raw = async <T>({ read }: Connection, path: string, take: (answer: never) => T): Promise<Read<T>> => {
-  const said = await read(['get', '--raw', path]);
+const readRaw = async <T>({ read }: Connection, path: string, extract: (answer: never) => T): Promise<Read<T>> => {
+  const stdout = await read(['get', '--raw', path]);
   try {
-    if (said !== undefined) return known(take(JSON.parse(said) as never));
+    if (stdout !== undefined) return known(extract(JSON.parse(stdout) as never));
   } catch {
     // A proxy may have responded with its own error page.
   }
@@ -93,24 +93,24 @@ const domainIn = (corefile: string): string | undefined =>
   /^\s*kubernetes\s+([^\s{]+)/m.exec(corefile)?.[1]?.replace(/\.$/, '');
 
 const readIsAdmin = async ({ ask }: Connection): Promise<Read<boolean>> => {
-  const { said } = await ask(['auth', 'can-i', '*', '*', '--all-namespaces'], '');
-  const [answer] = /^(yes|no)\b/.exec(said) ?? [];
+  const { stdout } = await ask(['auth', 'can-i', '*', '*', '--all-namespaces'], '');
+  const [answer] = /^(yes|no)\b/.exec(stdout) ?? [];
   return answer === undefined
     ? { known: false, missing: { what: '', why: 'kubectl auth can-i failed' } }
     : known(answer === 'yes');
 };
 
-export const readGround = async (
+export const readPrerequisites = async (
   connection: Connection,
   reader: Reader,
   client: string,
   now: number,
-): Promise<ObservedGround> => {
-  const { one, all } = readsOf(reader);
+): Promise<ObservedPrerequisites> => {
+  const { one, all } = createReads(reader);
   const coreDNS = { resource: resources.configmaps, namespace: 'kube-system', name: 'coredns' };
   const [kubernetes, served, crossplane, storageClasses, zones, domain, isAdmin] = await Promise.all([
-    raw(connection, '/version', ({ gitVersion }: { gitVersion: string }) => gitVersion),
-    raw(connection, '/apis', ({ groups }: Groups) => {
+    readRaw(connection, '/version', ({ gitVersion }: { gitVersion: string }) => gitVersion),
+    readRaw(connection, '/apis', ({ groups }: Groups) => {
       const versions = groups.flatMap((group) => group.versions.map(({ groupVersion }) => groupVersion));
       return new Set(versions);
     }),
@@ -127,7 +127,7 @@ export const readGround = async (
 };
 
 /** Checks an account's permission with a SubjectAccessReview, which persists nothing. */
-const mayCreate = async (
+const reviewCreateAccess = async (
   { ask }: Connection,
   account: string,
   { group, plural }: Resource,
@@ -137,23 +137,23 @@ const mayCreate = async (
     kind: 'SubjectAccessReview',
     spec: { user: account, resourceAttributes: { verb: 'create', group, resource: plural, namespace: 'default' } },
   };
-  const { said } = await ask(['create', '-f', '-', '-o', 'json'], JSON.stringify(review));
-  if (said.trim() === '') {
+  const { stdout } = await ask(['create', '-f', '-', '-o', 'json'], JSON.stringify(review));
+  if (stdout.trim() === '') {
     return { known: false, missing: { what: '', why: 'you lack permission to create subjectaccessreviews' } };
   }
-  const { status } = JSON.parse(said) as { readonly status?: { readonly allowed?: boolean } };
+  const { status } = JSON.parse(stdout) as { readonly status?: { readonly allowed?: boolean } };
   return known({ account, to: `create ${plural}`, allowed: status?.allowed === true });
 };
 
-const readRights = async (
+const readPermissions = async (
   connection: Connection,
-  { crossplane }: ObservedGround,
+  { crossplane }: ObservedPrerequisites,
 ): Promise<Read<readonly ObservedPermission[]>> => {
   const [found] = ifKnown(crossplane) ?? [];
   const { namespace, account } = found ?? { namespace: 'crossplane-system', account: 'crossplane' };
   const [first, second] = await Promise.all([
-    mayCreate(connection, `system:serviceaccount:${namespace}:${account}`, resources.etcdmembers),
-    mayCreate(connection, `system:serviceaccount:${SYSTEM_NAMESPACE}:${RUNTIME}`, resources.pods),
+    reviewCreateAccess(connection, `system:serviceaccount:${namespace}:${account}`, resources.etcdmembers),
+    reviewCreateAccess(connection, `system:serviceaccount:${SYSTEM_NAMESPACE}:${RUNTIME}`, resources.pods),
   ]);
   if (!first.known) return first;
   return second.known ? known([first.value, second.value]) : second;
@@ -166,7 +166,7 @@ const missingKinds = ({ resources: served }: { readonly resources: readonly { re
 
 const clusterComposition = (found: readonly Composition[]): { readonly clusterDomain: string } | undefined => {
   const own = found.find(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
-  const tls = own === undefined ? undefined : stepsOf(own)?.find(({ kind }) => kind === 'Tls');
+  const tls = own === undefined ? undefined : operatorSteps(own)?.find(({ kind }) => kind === 'Tls');
   return own === undefined ? undefined : { clusterDomain: String(tls?.clusterDomain ?? 'cluster.local') };
 };
 
@@ -188,12 +188,12 @@ const accountsIn = (found: AdmissionPolicy | undefined): string[] | undefined =>
 export const readOperator = async (
   connection: Connection,
   reader: Reader,
-  ground: ObservedGround,
+  prerequisites: ObservedPrerequisites,
 ): Promise<ObservedOperator> => {
-  const { one, all } = readsOf(reader);
+  const { one, all } = createReads(reader);
   const inSystem = { namespace: SYSTEM_NAMESPACE, name: RUNTIME };
-  const [kinds, composition, found, runtime, runtimeSeenAt, guardFor, rights, policies, sets] = await Promise.all([
-    raw(connection, `/apis/${API_VERSION}`, missingKinds),
+  const [kinds, composition, found, runtime, runtimeSeenAt, guardFor, permissions, policies, sets] = await Promise.all([
+    readRaw(connection, `/apis/${API_VERSION}`, missingKinds),
     all(compositions, clusterComposition),
     all(functions, observedFunction),
     one({ resource: deployments, ...inSystem }, (object) =>
@@ -201,12 +201,12 @@ export const readOperator = async (
     ),
     one({ resource: resources.leases, ...inSystem }, (lease) => lease?.spec?.renewTime),
     one({ resource: admissionPolicies, name: 'etcd-operator-guard' }, accountsIn),
-    readRights(connection, ground),
+    readPermissions(connection, prerequisites),
     all(resources.etcdpolicies, ({ length }) => length),
     all(certificateSets, ({ length }) => length),
   ]);
   return {
     ...{ missingKinds: kinds, composition, function: found, runtime, runtimeSeenAt },
-    ...{ guardFor, rights, policies, certificateSets: sets },
+    ...{ guardFor, permissions, policies, certificateSets: sets },
   };
 };

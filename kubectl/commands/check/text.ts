@@ -1,12 +1,17 @@
 /** Formats the output of `check`: one line per check, with the suggested fix below it. */
 
-import { labelled, type Page, paint, sections, type Tone, wrap } from '../../util/terminal.ts';
+import { colourize, labelled, type Page, sections, type Tone, wrap } from '../../util/terminal.ts';
 import type { Check, InstallationCheck, Result } from './model.ts';
 
-const WORDS: Readonly<Record<Result, string>> = { Good: 'ok', Warning: 'warning', Bad: 'FAILED', Unknown: 'unknown' };
+const RESULT_LABELS: Readonly<Record<Result, string>> = {
+  Good: 'ok',
+  Warning: 'warning',
+  Bad: 'FAILED',
+  Unknown: 'unknown',
+};
 const TONES: Readonly<Record<Result, Tone>> = { Good: 'good', Warning: 'warn', Bad: 'bad', Unknown: 'warn' };
 
-const headOf = ({ beforeInstall, result }: InstallationCheck): string => {
+const headline = ({ beforeInstall, result }: InstallationCheck): string => {
   const what = beforeInstall ? 'This Kubernetes cluster can run the operator' : 'The operator is installed correctly';
   switch (result) {
     case 'Good':
@@ -30,13 +35,13 @@ const LABELS: Readonly<Record<string, string>> = {
   'your rights': 'your access',
 };
 
-const WORD = 9;
-const NAME = 15;
+const RESULT_WIDTH = 9;
+const NAME_WIDTH = 15;
 
-const lineOf = (page: Page, { name, result, says, todo }: Check): string[] => {
-  const indent = ' '.repeat(2 + WORD + NAME);
-  const lines = wrap(says, Math.max(page.width - indent.length, NAME));
-  const head = `  ${paint(page, TONES[result], WORDS[result].padEnd(WORD))}${(LABELS[name] ?? name).padEnd(NAME)}`;
+const checkLines = (page: Page, { name, result, says, todo }: Check): string[] => {
+  const indent = ' '.repeat(2 + RESULT_WIDTH + NAME_WIDTH);
+  const lines = wrap(says, Math.max(page.width - indent.length, NAME_WIDTH));
+  const head = `  ${colourize(page, TONES[result], RESULT_LABELS[result].padEnd(RESULT_WIDTH))}${(LABELS[name] ?? name).padEnd(NAME_WIDTH)}`;
   return [
     ...lines.map((line, at) => `${at === 0 ? head : indent}${line}`),
     // Commands are never wrapped, so that they can be copied.
@@ -46,10 +51,10 @@ const lineOf = (page: Page, { name, result, says, todo }: Check): string[] => {
 
 export const checkText = (page: Page, report: InstallationCheck): string =>
   sections(
-    [paint(page, TONES[report.result], headOf(report))],
+    [colourize(page, TONES[report.result], headline(report))],
     ...report.groups.map(({ name, checks }) => [
-      paint(page, 'bold', name),
-      ...checks.flatMap((check) => lineOf(page, check)),
+      colourize(page, 'bold', name),
+      ...checks.flatMap((check) => checkLines(page, check)),
     ]),
     report.beforeInstall ? labelled(page, 'Next', ['install the operator: docs/getting-started/installation.md']) : [],
   );

@@ -2,13 +2,22 @@
  * Converts the spec of an `etcd.aenix.io/v1alpha1` EtcdCluster. That operator ran a StatefulSet and set some etcd flags
  * implicitly, which become explicit spec fields here.
  */
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
-import { accepts, ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../../api/etcd-options.ts';
+import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../../api/present.ts';
-import { amountOf } from '../../../api/quantity.ts';
-import { type Fields, fieldsOf, isBoolean, isList, isNumber, isQuantity, isRecord, isText } from '../../util/fields.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
+import {
+  type Fields,
+  isBoolean,
+  isList,
+  isNumber,
+  isQuantity,
+  isRecord,
+  isString,
+  trackFields,
+} from '../../util/fields.ts';
 
 /** Reports a field that is dropped or changes its meaning. */
 export type Warn = (path: string, why: string) => void;
@@ -24,35 +33,39 @@ export type Subject = {
   readonly takesOver: boolean;
 };
 
-const NOWHERE = 'has no equivalent and was dropped';
+const DROPPED = 'has no equivalent and was dropped';
 
 /** More specific warnings for some of the dropped fields. */
 const NOTES: Readonly<Record<string, string>> = {
-  'spec.headlessServiceTemplate': `${NOWHERE}; members discover each other through a Service that the operator creates`,
-  'spec.podDisruptionBudgetTemplate': `${NOWHERE}; the operator always keeps a majority of the members running during drains`,
-  'spec.podTemplate.spec.initContainers': `${NOWHERE}; etcd is the only container of a member`,
-  'spec.serviceTemplate': `${NOWHERE}; clients use the Service that the operator creates. If you need another type, create your own Service`,
+  'spec.headlessServiceTemplate': `${DROPPED}; members discover each other through a Service that the operator creates`,
+  'spec.podDisruptionBudgetTemplate': `${DROPPED}; the operator always keeps a majority of the members running during drains`,
+  'spec.podTemplate.spec.initContainers': `${DROPPED}; etcd is the only container of a member`,
+  'spec.serviceTemplate': `${DROPPED}; clients use the Service that the operator creates. If you need another type, create your own Service`,
   'spec.storage.volumeClaimTemplate': 'had no effect together with emptyDir and was dropped',
-  'spec.storage.volumeClaimTemplate.metadata': `${NOWHERE}; use spec.additionalMetadata to set labels and annotations on all objects`,
+  'spec.storage.volumeClaimTemplate.metadata': `${DROPPED}; use spec.additionalMetadata to set labels and annotations on all objects`,
 };
 
-export const warnOfRest = (fields: Fields, warn: Warn, prefix = ''): void => {
-  for (const path of fields.rest()) warn(`${prefix}${path}`, NOTES[path] ?? NOWHERE);
+export const warnUnconverted = (fields: Fields, warn: Warn, prefix = ''): void => {
+  for (const path of fields.rest()) warn(`${prefix}${path}`, NOTES[path] ?? DROPPED);
 };
 
 /** Takes the named fields of an object. Undefined if it has none of them. */
-export const some = (fields: Fields, at: string, names: readonly string[]): Record<string, unknown> | undefined => {
+export const takeFields = (
+  fields: Fields,
+  at: string,
+  names: readonly string[],
+): Record<string, unknown> | undefined => {
   const isAny = (value: unknown): value is unknown => value !== undefined;
   const found = present(Object.fromEntries(names.map((name) => [name, fields.take(`${at}.${name}`, isAny)])));
   return Object.keys(found).length === 0 ? undefined : found;
 };
 
 /** A snapshot location, which has the same fields in both APIs. */
-export const storeOf = (fields: Fields, at: string) => {
+export const convertStore = (fields: Fields, at: string) => {
   const names = ['endpoint', 'bucket', 'key', 'region', 'forcePathStyle', 'credentialsSecretRef'];
   return present({
-    s3: some(fields, `${at}.s3`, names),
-    pvc: some(fields, `${at}.pvc`, ['claimName', 'subPath']),
+    s3: takeFields(fields, `${at}.s3`, names),
+    pvc: takeFields(fields, `${at}.pvc`, ['claimName', 'subPath']),
   });
 };
 
@@ -60,8 +73,8 @@ const DEFAULT_VERSION = '3.5.12';
 const DEFAULT_REPOSITORY = 'quay.io/coreos/etcd';
 const DEFAULT_SIZE = '4Gi';
 
-const imageOf = (container: Fields, at: string, warn: Warn): Pick<EtcdClusterSpec, 'version' | 'image'> => {
-  const image = container.take('image', isText);
+const convertImage = (container: Fields, at: string, warn: Warn): Pick<EtcdClusterSpec, 'version' | 'image'> => {
+  const image = container.take('image', isString);
   if (image === undefined) {
     const why = `is not set and defaulted to etcd ${DEFAULT_VERSION}. If a different version is running, set it in spec.version`;
     warn(`${at}image`, why);
@@ -83,28 +96,28 @@ const imageOf = (container: Fields, at: string, warn: Warn): Pick<EtcdClusterSpe
 const quantities = (given: Readonly<Record<string, unknown>> | undefined): Record<string, string> | undefined =>
   given === undefined ? undefined : Object.fromEntries(Object.entries(given).map(([name, one]) => [name, String(one)]));
 
-const containerOf = ({ fields, warn }: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> => {
+const convertContainer = ({ fields, warn }: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> => {
   const path = 'spec.podTemplate.spec.containers';
   const containers = fields.take(path, isList)?.filter(isRecord) ?? [];
   for (const { name } of containers) {
-    if (name !== 'etcd') warn(`${path}[${name}]`, `${NOWHERE}; etcd is the only container of a member`);
+    if (name !== 'etcd') warn(`${path}[${name}]`, `${DROPPED}; etcd is the only container of a member`);
   }
   const at = `${path}[etcd].`;
-  const etcd = fieldsOf(containers.find(({ name }) => name === 'etcd'));
-  etcd.take('name', isText);
+  const etcd = trackFields(containers.find(({ name }) => name === 'etcd'));
+  etcd.take('name', isString);
   const resources = present({
     requests: quantities(etcd.take('resources.requests', isRecord)),
     limits: quantities(etcd.take('resources.limits', isRecord)),
   });
-  const image = imageOf(etcd, at, warn);
-  warnOfRest(etcd, warn, at);
+  const image = convertImage(etcd, at, warn);
+  warnUnconverted(etcd, warn, at);
   return { ...image, ...(Object.keys(resources).length === 0 ? {} : { resources }) };
 };
 
 const INSTANCE = 'app.kubernetes.io/instance';
 
 /** Scheduling rules select Pods by cluster name, so with the old name they would match no member of the new cluster. */
-const selecting = <T>(rules: T, { from, to }: Subject): T => {
+const renameSelectors = <T>(rules: T, { from, to }: Subject): T => {
   const renamed = (value: unknown): unknown => (value === from ? to : value);
   return JSON.parse(JSON.stringify(rules), (key, value) => {
     if (key === INSTANCE) return renamed(value);
@@ -114,35 +127,35 @@ const selecting = <T>(rules: T, { from, to }: Subject): T => {
   });
 };
 
-const podOf = (subject: Subject) => {
+const convertPodSettings = (subject: Subject) => {
   const { fields } = subject;
   const at = 'spec.podTemplate.spec';
-  const placing = some(fields, at, ['affinity', 'topologySpreadConstraints']);
-  const same = some(fields, at, ['nodeSelector', 'tolerations', 'priorityClassName', 'imagePullSecrets']);
-  const additionalMetadata = some(fields, 'spec.podTemplate.metadata', ['labels', 'annotations']);
-  return { ...(placing && selecting(placing, subject)), ...same, ...present({ additionalMetadata }) };
+  const scheduling = takeFields(fields, at, ['affinity', 'topologySpreadConstraints']);
+  const same = takeFields(fields, at, ['nodeSelector', 'tolerations', 'priorityClassName', 'imagePullSecrets']);
+  const additionalMetadata = takeFields(fields, 'spec.podTemplate.metadata', ['labels', 'annotations']);
+  return { ...(scheduling && renameSelectors(scheduling, subject)), ...same, ...present({ additionalMetadata }) };
 };
 
 type Storage = { readonly storage: NonNullable<EtcdClusterSpec['storage']>; readonly limited: boolean };
 
-const storageOf = ({ fields, warn }: Subject, mustStay: boolean): Storage => {
+const convertStorage = ({ fields, warn }: Subject, needsVolume: boolean): Storage => {
   const claimed = 'spec.storage.volumeClaimTemplate.spec';
   const directory = 'spec.storage.emptyDir';
   if (!fields.has(directory)) {
     const size = String(fields.take(`${claimed}.resources.requests.storage`, isQuantity) ?? DEFAULT_SIZE);
     const isUsual = (value: unknown): value is unknown => JSON.stringify(value) === '["ReadWriteOnce"]';
     fields.take(`${claimed}.accessModes`, isUsual);
-    const storageClassName = fields.take(`${claimed}.storageClassName`, isText);
+    const storageClassName = fields.take(`${claimed}.storageClassName`, isString);
     return { storage: present({ size, storageClassName }), limited: true };
   }
   const limit = fields.take(`${directory}.sizeLimit`, isQuantity);
   const size = String(limit ?? DEFAULT_SIZE);
-  const asked = fields.take(`${directory}.medium`, isText) === 'Memory';
-  if (asked && !mustStay) {
+  const requested = fields.take(`${directory}.medium`, isString) === 'Memory';
+  if (requested && !needsVolume) {
     if (limit === undefined) warn(directory, `has no sizeLimit; members get ${size} of memory for their data`);
     return { storage: { medium: 'Memory', size }, limited: limit !== undefined };
   }
-  const why = asked
+  const why = requested
     ? 'in-memory storage cannot be restored or paused'
     : 'only volumes and in-memory storage are supported';
   warn(directory, `becomes a ${size} volume for each member, because ${why}`);
@@ -156,11 +169,11 @@ const QUOTA = 0.95;
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 
-const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
+const convertOptions = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
   const given = fields.take('spec.options', isRecord) ?? {};
-  const room = limited ? amountOf(storage.size ?? '') : undefined;
+  const volumeBytes = limited ? quantityToNumber(storage.size ?? '') : undefined;
   const flags: Record<string, unknown> = {
-    ...(room === undefined ? {} : { 'quota-backend-bytes': Math.floor(room * QUOTA) }),
+    ...(volumeBytes === undefined ? {} : { 'quota-backend-bytes': Math.floor(volumeBytes * QUOTA) }),
     // In revision mode, etcd would interpret the five minutes as a number of revisions.
     ...(given['auto-compaction-mode'] === 'revision'
       ? { 'snapshot-count': '10000' }
@@ -176,8 +189,8 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
     const before = ALWAYS_SET[flag];
     if (FIXED_FLAGS[flag] === text) continue;
     if (name === undefined || option === undefined) {
-      warn(path, `${NOWHERE}; to list the supported etcd flags: kubectl explain etcdcluster.spec.options`);
-    } else if (!accepts(option, value))
+      warn(path, `${DROPPED}; to list the supported etcd flags: kubectl explain etcdcluster.spec.options`);
+    } else if (!isValidOptionValue(option, value))
       warn(path, `has the invalid value ${text} and was dropped; expected ${option.expected}`);
     else {
       options[name] = value;
@@ -189,18 +202,18 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
     warn('spec.options.auto-compaction-retention', 'is not set in the new object, so the cluster never compacts');
   }
   const quota = Number(options.quotaBackendBytes);
-  if (room !== undefined && quota > databaseLimitOfVolume(room)) {
-    const holds = `a volume of ${storage.size} holds a database of ${bytes(databaseLimitOfVolume(room))}`;
+  if (volumeBytes !== undefined && quota > databaseLimitOfVolume(volumeBytes)) {
+    const holds = `a volume of ${storage.size} holds a database of ${formatBytes(databaseLimitOfVolume(volumeBytes))}`;
     warn(
       'spec.options.quota-backend-bytes',
-      `is ${bytes(quota)} as before, but ${holds}. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first`,
+      `is ${formatBytes(quota)} as before, but ${holds}. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first`,
     );
   }
   return options;
 };
 
 /** Handles a cluster that used peer-auto-tls. Returns the name of the peer Secret if the new members need one. */
-const insteadOfAutoTls = ({ to, namespace, warn, takesOver }: Subject): string | undefined => {
+const replaceAutoTls = ({ to, namespace, warn, takesOver }: Subject): string | undefined => {
   const secret = `${to}-peer`;
   const now = takesOver
     ? `New members need a certificate from any CA: create a Secret ${secret} for *.${to}.${namespace}.svc and ${to}.${namespace}.svc, or use spec.tls.peer.certManager`
@@ -213,17 +226,17 @@ const insteadOfAutoTls = ({ to, namespace, warn, takesOver }: Subject): string |
 };
 
 /** The old operator created root without a password, and etcd cannot add one later. */
-const authOf = ({ to, warn, takesOver }: Subject): NonNullable<EtcdClusterSpec['auth']> => {
+const convertAuth = ({ to, warn, takesOver }: Subject): NonNullable<EtcdClusterSpec['auth']> => {
   if (takesOver) return { enabled: true, rootWithoutPassword: true };
   const name = `${to}-root`;
   warn('spec.security.enableAuth', `now requires a root password: create a Secret ${name} with the key password`);
   return { enabled: true, rootCredentialsSecretRef: { name } };
 };
 
-const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => {
+const convertSecurity = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => {
   const { fields, to, namespace, warn } = subject;
   const at = 'spec.security.tls';
-  const secret = (field: string): string | undefined => fields.take(`${at}.${field}`, isText);
+  const secret = (field: string): string | undefined => fields.take(`${at}.${field}`, isString);
   const [server, peer, operator] = [secret('serverSecret'), secret('peerSecret'), secret('clientSecret')];
   const checkNames = (field: string, names: string): void =>
     warn(
@@ -235,13 +248,13 @@ const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => 
     if (name !== undefined && holder !== undefined) {
       warn(
         `${at}.${field}`,
-        `${NOWHERE}; the ca.crt of Secret ${holder} is used instead, so it must contain the CA from ${name}`,
+        `${DROPPED}; the ca.crt of Secret ${holder} is used instead, so it must contain the CA from ${name}`,
       );
     }
   };
   if (server !== undefined) checkNames('serverSecret', `${to}-client.${namespace}.svc`);
   if (peer !== undefined) checkNames('peerSecret', `${to}.${namespace}.svc`);
-  const ofPeers = peer ?? insteadOfAutoTls(subject);
+  const peerSecret = peer ?? replaceAutoTls(subject);
   checkCA('serverTrustedCASecret', server);
   checkCA('clientTrustedCASecret', server);
   checkCA('peerTrustedCASecret', peer);
@@ -252,39 +265,40 @@ const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => 
     serverSecretRef: ref(server),
     ...(operator && { operatorClientSecretRef: ref(operator) }),
   };
-  const tls = { ...(client && { client }), ...(ofPeers && { peer: { secretRef: ref(ofPeers) } }) };
+  const tls = { ...(client && { client }), ...(peerSecret && { peer: { secretRef: ref(peerSecret) } }) };
   const auth = fields.take('spec.security.enableAuth', isBoolean) === true && client !== undefined;
-  return { ...(Object.keys(tls).length === 0 ? {} : { tls }), ...(auth ? { auth: authOf(subject) } : {}) };
+  return { ...(Object.keys(tls).length === 0 ? {} : { tls }), ...(auth ? { auth: convertAuth(subject) } : {}) };
 };
 
-const takeoverOf = ({ fields, from }: Subject): EtcdClusterSpec['takeover'] => ({
-  service: fields.take('spec.headlessServiceTemplate.metadata.name', isText) ?? `${from}-headless`,
+const buildTakeover = ({ fields, from }: Subject): EtcdClusterSpec['takeover'] => ({
+  service: fields.take('spec.headlessServiceTemplate.metadata.name', isString) ?? `${from}-headless`,
   ...(fields.has('spec.security.tls.peerSecret') ? {} : { peerAutoTLS: true }),
 });
 
 const MAX_MEMBERS = 9;
 
 /** Values are copied from the old manifest unchanged. The API server validates them when the new one is applied. */
-export const clusterSpec = (subject: Subject): Readonly<Record<string, unknown>> => {
+export const convertClusterSpec = (subject: Subject): Readonly<Record<string, unknown>> => {
   const { fields, warn } = subject;
-  const asked = fields.take('spec.replicas', isNumber) ?? 3;
-  const replicas = Math.min(asked, MAX_MEMBERS);
-  if (asked > replicas) warn('spec.replicas', `is ${asked}, but a cluster can have at most ${MAX_MEMBERS} members`);
+  const requested = fields.take('spec.replicas', isNumber) ?? 3;
+  const replicas = Math.min(requested, MAX_MEMBERS);
+  if (requested > replicas)
+    warn('spec.replicas', `is ${requested}, but a cluster can have at most ${MAX_MEMBERS} members`);
   const restore = 'spec.bootstrap.restore.source';
-  const source = subject.takesOver ? {} : storeOf(fields, restore);
+  const source = subject.takesOver ? {} : convertStore(fields, restore);
   const restores = Object.keys(source).length > 0;
   if (restores) warn(restore, 'makes the new cluster start from this snapshot, not from the current data');
-  const stored = storageOf(subject, restores || replicas === 0);
-  const { version, image, resources } = containerOf(subject);
+  const stored = convertStorage(subject, restores || replicas === 0);
+  const { version, image, resources } = convertContainer(subject);
   return {
     replicas,
     version,
     ...present({ image }),
     storage: stored.storage,
-    ...present({ resources, options: optionsOf(subject, stored) }),
-    ...podOf(subject),
-    ...securityOf(subject),
-    ...(subject.takesOver ? { takeover: takeoverOf(subject) } : {}),
+    ...present({ resources, options: convertOptions(subject, stored) }),
+    ...convertPodSettings(subject),
+    ...convertSecurity(subject),
+    ...(subject.takesOver ? { takeover: buildTakeover(subject) } : {}),
     ...(restores ? { bootstrap: { restore: { source } } } : {}),
   };
 };

@@ -40,7 +40,7 @@ const pods = async (): Promise<string[]> =>
 const call = (line: string, run: (args: readonly string[]) => Promise<number>, options = {}): Promise<number> => {
   const [name, ...rest] = line.split(' ');
   const ctx: Partial<CommandContext> = {
-    canAsk: false,
+    canPrompt: false,
     signal: new AbortController().signal,
     now: Date.now,
     pause: startPods,
@@ -111,11 +111,11 @@ describe('kubectl etcd ctl', () => {
   });
 
   it('sends no request if it refuses the command', async () => {
-    const asked = fake.requests.length;
+    const requestCount = fake.requests.length;
     await assert.rejects(
       call('plain defrag', () => assert.fail()),
       /automatically/,
     );
-    assert.equal(fake.requests.length, asked);
+    assert.equal(fake.requests.length, requestCount);
   });
 });

@@ -2,49 +2,56 @@
 
 import { randomBytes } from 'node:crypto';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
-import { CONTAINER, nameEnding } from '../../../api/names.ts';
+import { CONTAINER, withNameSuffix } from '../../../api/names.ts';
 import type { Command, CommandContext, Connection } from '../../cli/command.ts';
-import { execIn, runInOwnPod } from '../../cli/own-pod.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readCluster } from '../../cli/read.ts';
+import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { removableMemberID } from '../../cluster/details.ts';
-import { ETCDCTL, inMember, inOwnPod, type Members, membersIn, podFor } from '../../cluster/etcdctl-pod.ts';
+import {
+  buildEtcdctlPod,
+  ETCDCTL,
+  type EtcdctlTarget,
+  memberPodCommand,
+  selectEtcdctlTarget,
+  temporaryPodCommand,
+} from '../../cluster/etcdctl-pod.ts';
 import { ifKnown } from '../../cluster/observed.ts';
-import { statusOf } from '../../cluster/status.ts';
-import { callOf } from '../../util/etcdctl.ts';
+import { buildStatus } from '../../cluster/status.ts';
+import { parseEtcdctlCall } from '../../util/etcdctl.ts';
 
 const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   if (quorum.status?.authEnabled !== true) return false;
   if (quorum.spec.auth?.enabled === true) return true;
-  throw new Problem(
+  throw new CommandError(
     `${name} has authentication enabled but no spec.auth, so the root password is unknown. See docs/guides/rotation.md`,
   );
 };
 
-type Place = { readonly quorum: EtcdQuorum; readonly members: Members };
+type Target = { readonly quorum: EtcdQuorum; readonly members: EtcdctlTarget };
 
-const placeOf = async (ctx: CommandContext, connection: Connection, name: string): Promise<Place> => {
+const resolveTarget = async (ctx: CommandContext, connection: Connection, name: string): Promise<Target> => {
   const { namespace } = connection;
-  const observed = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
+  const observed = await readCluster(createReader(connection, ctx), namespace, name, ctx.now);
   for (const part of [observed.quorum, observed.pods]) {
-    if (!part.known) throw new Problem(`Cannot run etcdctl: ${part.missing.why}.`);
+    if (!part.known) throw new CommandError(`Cannot run etcdctl: ${part.missing.why}.`);
   }
   const quorum = ifKnown(observed.quorum);
-  const members = membersIn(name, namespace, ifKnown(observed.pods) ?? []);
+  const members = selectEtcdctlTarget(name, namespace, ifKnown(observed.pods) ?? []);
   if (quorum !== undefined && members !== undefined) return { quorum, members };
-  throw new Problem(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
+  throw new CommandError(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
 
 /**
  * The ID of the unknown member that the operator reports, if it is safe to remove. While another member is down, the
  * unknown member's vote may be needed for quorum.
  */
-const removableIn = async (ctx: CommandContext, name: string): Promise<string | undefined> => {
+const findRemovableMember = async (ctx: CommandContext, name: string): Promise<string | undefined> => {
   const connection = await ctx.connect();
-  const observed = await readCluster(readerOf(connection, ctx), connection.namespace, name, ctx.now);
+  const observed = await readCluster(createReader(connection, ctx), connection.namespace, name, ctx.now);
   // The old members of a takeover have no EtcdMember, so their health is unknown.
   if ((ifKnown(observed.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
-  const { waitsFor, members } = statusOf(observed);
+  const { waitsFor, members } = buildStatus(observed);
   const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
   return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? removableMemberID(waitsFor.details) : undefined;
 };
@@ -52,10 +59,10 @@ const removableIn = async (ctx: CommandContext, name: string): Promise<string | 
 export const ctl: Command = {
   name: 'ctl',
   summary: "Run etcdctl with the cluster's endpoints, certificates and credentials",
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
-  rest: { name: '[command...]', what: 'etcdctl command and flags, after --' },
-  options: [{ flags: '--write', what: 'Allow commands that modify keys, leases or users' }],
-  more: `
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  rest: { name: '[command...]', description: 'etcdctl command and flags, after --' },
+  options: [{ flags: '--write', description: 'Allow commands that modify keys, leases or users' }],
+  helpFooter: `
 Examples:
   kubectl etcd ctl demo -- endpoint status --cluster -w table
   kubectl etcd ctl demo -- get /app --prefix --keys-only
@@ -63,27 +70,27 @@ Examples:
 
 Exits with etcdctl's exit code.`,
   run: async (ctx, { name = '', rest, options }) => {
-    const removable = rest[1] === 'remove' ? await removableIn(ctx, name) : undefined;
-    const call = callOf(rest, options.write === true, name, removable);
-    if ('refused' in call) throw new Problem(call.refused);
-    if (call.readsPassword && ctx.canAsk) {
-      throw new Problem('Pass the password on stdin, because the terminal would echo it: … < FILE');
+    const removable = rest[1] === 'remove' ? await findRemovableMember(ctx, name) : undefined;
+    const call = parseEtcdctlCall(rest, options.write === true, name, removable);
+    if ('refused' in call) throw new CommandError(call.refused);
+    if (call.readsPassword && ctx.canPrompt) {
+      throw new CommandError('Pass the password on stdin, because the terminal would echo it: … < FILE');
     }
     const connection = await ctx.connect();
-    const { quorum, members } = await placeOf(ctx, connection, name);
+    const { quorum, members } = await resolveTarget(ctx, connection, name);
     const { args, isEndless, readsInput } = call;
     // Kubernetes does not terminate an exec'd process when the connection closes, so a long-running command would stay
     // in the member's Pod forever.
     if (!needsPassword(quorum, name) && !isEndless) {
       return await connection.run(
-        execIn(members.pod.metadata.name, CONTAINER, readsInput, inMember(members, args)),
+        execArgs(members.pod.metadata.name, CONTAINER, readsInput, memberPodCommand(members, args)),
         readsInput,
       );
     }
-    const pod = podFor(quorum, members, nameEnding(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
+    const pod = buildEtcdctlPod(quorum, members, withNameSuffix(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
     const why = 'etcdctl needs a temporary Pod for password authentication and for long-running commands.';
-    return await runInOwnPod(ctx, pod, why, (own) =>
-      connection.run(execIn(own, ETCDCTL, readsInput, inOwnPod(args)), readsInput),
+    return await runInTemporaryPod(ctx, pod, why, (own) =>
+      connection.run(execArgs(own, ETCDCTL, readsInput, temporaryPodCommand(args)), readsInput),
     );
   },
 };

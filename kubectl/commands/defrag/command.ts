@@ -2,25 +2,25 @@
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
-import { newName } from '../snapshot/model.ts';
-import { type DefragTask, defraggingOf, defragTask, newDefrag } from './model.ts';
+import { timestampedName } from '../snapshot/model.ts';
+import { type DefragTask, defragProgress, defragTask, newDefrag } from './model.ts';
 
 const kind = resources.etcddefrags as Resource<EtcdDefrag>;
 
 export const defrag: Command = {
   name: 'defrag',
   summary: "Defragment a cluster's members one at a time to reclaim disk space",
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   second: {
     name: '[defrag]',
-    what: 'Name of the EtcdDefrag to create (defaults to the cluster name and a timestamp)',
+    description: 'Name of the EtcdDefrag to create (defaults to the cluster name and a timestamp)',
     names: 'new',
   },
-  options: [{ flags: '--all', what: 'Include members with less than 200Mi of reclaimable space' }],
-  more: `
+  options: [{ flags: '--all', description: 'Include members with less than 200Mi of reclaimable space' }],
+  helpFooter: `
 A member does not serve clients while it is being defragmented, which takes a few
 seconds per gigabyte. The leader is defragmented last.
 If the EtcdDefrag already exists, the command only waits for it.
@@ -29,9 +29,9 @@ ${TASK_CODES_TEXT}`,
     prepare: async (ctx, { name: cluster = '', rest, options }) => {
       const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const reader = readerOf(connection, ctx);
+      const reader = createReader(connection, ctx);
       await readCluster(reader, namespace, cluster, ctx.now);
-      const name = rest[0] ?? newName(cluster, ctx.now());
+      const name = rest[0] ?? timestampedName(cluster, ctx.now());
       const found = () => kube.get({ resource: kind, namespace, name }, reader);
       const existing = await found();
       const rule = options.all === true ? { all: true } : undefined;
@@ -39,14 +39,15 @@ ${TASK_CODES_TEXT}`,
         report:
           existing === undefined
             ? defragTask(namespace, name, 'Ready', `Defragmenting ${cluster}, one member at a time`)
-            : defraggingOf(namespace, existing),
-        begin: async () => {
+            : defragProgress(namespace, existing),
+        submit: async () => {
           await kube.create(kind, newDefrag(name, namespace, cluster, rule), reader);
         },
-        look: async () => {
+        poll: async () => {
           const defragmentation = await found();
-          if (defragmentation === undefined) throw new Problem(`The EtcdDefrag ${name} was deleted before it finished`);
-          return defraggingOf(namespace, defragmentation);
+          if (defragmentation === undefined)
+            throw new CommandError(`The EtcdDefrag ${name} was deleted before it finished`);
+          return defragProgress(namespace, defragmentation);
         },
       };
     },

@@ -1,13 +1,13 @@
 /** The progress of a requested defragmentation. */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { type Stage, type Staged, WAITS } from '../../advice/progress.ts';
+import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
-export type DefragTask = Staged & {
+export type DefragTask = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'DefragTask';
   readonly namespace: string;
@@ -17,19 +17,19 @@ export type DefragTask = Staged & {
 };
 
 /** Without a TTL, finished EtcdDefrags would accumulate. */
-const KEPT_SECONDS = 86_400;
+const TTL_SECONDS = 86_400;
 
 export const newDefrag = (name: string, namespace: string, cluster: string, rule?: EtcdDefragRule): EtcdDefrag => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefrag',
   metadata: { name, namespace },
-  spec: { clusterRef: { name: cluster }, ttlSecondsAfterFinished: KEPT_SECONDS, ...present({ rule }) },
+  spec: { clusterRef: { name: cluster }, ttlSecondsAfterFinished: TTL_SECONDS, ...present({ rule }) },
 });
 
 export const defragTask = (
   namespace: string,
   defrag: string,
-  stage: Stage,
+  stage: TaskStage,
   says: string,
   reclaimedBytes?: number,
 ): DefragTask => ({
@@ -44,21 +44,21 @@ export const defragTask = (
 
 const membersText = (count: number): string => `${count} member${count === 1 ? '' : 's'}`;
 
-export const defraggingOf = (namespace: string, { metadata, status = {} }: EtcdDefrag): DefragTask => {
+export const defragProgress = (namespace: string, { metadata, status = {} }: EtcdDefrag): DefragTask => {
   const name = metadata.name ?? '';
   const { phase, members = [], conditions = [] } = status;
   const ready = conditions.find(({ type }) => type === 'Ready');
-  const because = ready === undefined ? '' : `${ready.reason}: ${ready.message ?? ''}`;
+  const reasonText = ready === undefined ? '' : `${ready.reason}: ${ready.message ?? ''}`;
   const reclaimed = members.reduce((sum, { reclaimedBytes = 0 }) => sum + reclaimedBytes, 0);
   const done = members.filter(({ outcome }) => outcome === 'Defragmented').length;
   if (phase === 'Complete') {
     const says =
       done === 0
         ? 'No member has enough reclaimable space, so none was defragmented. To defragment anyway, add --all'
-        : `${membersText(done)} defragmented, ${bytes(reclaimed)} reclaimed`;
+        : `${membersText(done)} defragmented, ${formatBytes(reclaimed)} reclaimed`;
     return defragTask(namespace, name, 'Done', says, reclaimed);
   }
-  if (phase === 'Failed') return defragTask(namespace, name, 'Failed', because, reclaimed);
-  const says = because === '' ? WAITS : because;
+  if (phase === 'Failed') return defragTask(namespace, name, 'Failed', reasonText, reclaimed);
+  const says = reasonText === '' ? WAITING_MESSAGE : reasonText;
   return defragTask(namespace, name, 'Running', says);
 };

@@ -2,30 +2,30 @@
 
 import type { Command } from '../../cli/command.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
-import { askOfMember, memberNamed } from '../replace/command.ts';
-import { isAskedToLead, type LeaderChange, leaderChange } from './model.ts';
+import { annotateMember, readMember } from '../replace/command.ts';
+import { buildLeaderChange, hasLeadRequest, type LeaderChange } from './model.ts';
 
 export const lead: Command = {
   name: 'lead',
   summary: 'Transfer leadership to a member',
-  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
-  more: `
+  argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  helpFooter: `
 Not needed before a drain or restart, when the operator transfers leadership automatically.
 ${TASK_CODES_TEXT}`,
   run: task<LeaderChange>({
     prepare: async (ctx, { name = '' }) => {
       const { kubectl } = await ctx.connect();
-      let askedAt: number | undefined;
-      const look = async (): Promise<LeaderChange> => {
-        const { member, observed } = await memberNamed(ctx, name);
-        if (isAskedToLead(member)) askedAt = observed.now;
-        return leaderChange(observed, member, askedAt, kubectl);
+      let requestedAt: number | undefined;
+      const poll = async (): Promise<LeaderChange> => {
+        const { member, observed } = await readMember(ctx, name);
+        if (hasLeadRequest(member)) requestedAt = observed.now;
+        return buildLeaderChange(observed, member, requestedAt, kubectl);
       };
-      const begin = async (): Promise<void> => {
-        await askOfMember(ctx, name, 'lead');
-        askedAt = ctx.now();
+      const submit = async (): Promise<void> => {
+        await annotateMember(ctx, name, 'lead');
+        requestedAt = ctx.now();
       };
-      return { report: await look(), begin, look };
+      return { report: await poll(), submit, poll };
     },
   }),
 };

@@ -2,11 +2,11 @@
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
-import type { Stage, Staged } from '../../advice/progress.ts';
+import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
-import { OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
+import { buildStatus, OUTPUT_VERSION } from '../../cluster/status.ts';
 
-export type LeaderChange = Staged & {
+export type LeaderChange = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'LeaderChange';
   readonly name: string;
@@ -17,19 +17,19 @@ export type LeaderChange = Staged & {
 /** The operator removes the annotation before it calls etcd, and reports the new leader a few seconds later. */
 const REPORTED_WITHIN_MS = 60_000;
 
-export const isAskedToLead = ({ metadata }: EtcdMember): boolean =>
+export const hasLeadRequest = ({ metadata }: EtcdMember): boolean =>
   metadata.annotations?.[ANNOTATIONS.lead] !== undefined;
 
-/** `askedAt` is when the request was last observed, or undefined if none has been submitted. */
-export const leaderChange = (
+/** `requestedAt` is when the request was last observed, or undefined if none has been submitted. */
+export const buildLeaderChange = (
   observed: ObservedCluster,
   member: EtcdMember,
-  askedAt: number | undefined,
+  requestedAt: number | undefined,
   kubectl: Kubectl,
 ): LeaderChange => {
   const name = member.metadata.name ?? '';
   const { name: cluster, namespace } = observed;
-  const report = (stage: Stage, says: string, ...actions: Action[]): LeaderChange => ({
+  const report = (stage: TaskStage, says: string, ...actions: Action[]): LeaderChange => ({
     apiVersion: OUTPUT_VERSION,
     kind: 'LeaderChange',
     name,
@@ -40,7 +40,7 @@ export const leaderChange = (
     actions,
   });
   const why = { purpose: 'find out why', command: kubectl(`etcd explain ${cluster}`) };
-  if (isAskedToLead(member)) {
+  if (hasLeadRequest(member)) {
     return report(
       'Running',
       `${name} becomes the leader once all members are serving, no change is in progress and its node is not cordoned.`,
@@ -50,18 +50,18 @@ export const leaderChange = (
       },
     );
   }
-  const serves = statusOf(observed).members?.some((one) => one.name === name && one.serving) === true;
+  const serves = buildStatus(observed).members?.some((one) => one.name === name && one.serving) === true;
   if (!serves)
     return report(
-      askedAt === undefined ? 'Refused' : 'Failed',
+      requestedAt === undefined ? 'Refused' : 'Failed',
       `${name} is not serving, so it cannot become the leader.`,
       why,
     );
   if (ifKnown(observed.quorum)?.status?.leader === name)
     return report('Done', `${name} is the leader until the next election.`);
-  if (askedAt === undefined)
+  if (requestedAt === undefined)
     return report('Ready', `Requesting a leadership transfer to ${name}. Writes pause briefly.`);
-  return observed.now - askedAt < REPORTED_WITHIN_MS
+  return observed.now - requestedAt < REPORTED_WITHIN_MS
     ? report('Running', 'Waiting for the operator to report the new leader.')
     : report(
         'Failed',

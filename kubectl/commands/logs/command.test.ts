@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
+import { createFakeApi, type FakeApi, NAMESPACE, runAs } from '../user.fixture.ts';
 import { logs } from './command.ts';
 
-const withMember = (): Place => {
-  const place = openPlace();
+const withMember = (): FakeApi => {
+  const api = createFakeApi();
   const labels = { 'etcd-operator.cozystack.io/cluster': 'demo', 'etcd-operator.cozystack.io/member': 'demo-0' };
-  place.store.put(resources.etcdclusters, { metadata: { name: 'demo', namespace: NAMESPACE }, spec: {} });
-  place.store.put(resources.pods, {
+  api.store.put(resources.etcdclusters, { metadata: { name: 'demo', namespace: NAMESPACE }, spec: {} });
+  api.store.put(resources.pods, {
     metadata: { name: 'demo-0-a', namespace: NAMESPACE, labels },
     spec: { containers: [] },
   });
-  return place;
+  return api;
 };
 
 const at = (second: number, fields: object): string =>
@@ -28,9 +28,9 @@ const kubectl = (args: string): string => (args.includes('demo-0-a') ? ofMember 
 
 describe('kubectl etcd logs', () => {
   it('merges member and operator lines chronologically, and omits those about other clusters', async () => {
-    const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl });
+    const { code, output: printed } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl });
     assert.equal(code, 0);
-    assert.deepEqual(said.trim().split('\n'), [
+    assert.deepEqual(printed.trim().split('\n'), [
       '00:00:01.000  demo-0    warn   slow fdatasync took=2s',
       '00:00:03.000  operator  info   step cluster=team-a/demo step=Replace',
       '00:00:05.000  demo-0    info   last',
@@ -39,26 +39,26 @@ describe('kubectl etcd logs', () => {
 
   it('prints each line once with --follow', async () => {
     let text = ofMember;
-    const { said } = await runAs(
+    const { output: printed } = await runAs(
       withMember(),
       logs,
       { name: 'demo', options: { follow: true } },
       {
         kubectl: (args) => (args.includes('demo-0-a') ? text : ''),
-        meanwhile: [
+        whileWaiting: [
           () => {
             text += at(7, { level: 'info', msg: 'news' });
           },
         ],
       },
     );
-    assert.deepEqual(said.match(/last|news/g), ['last', 'news']);
+    assert.deepEqual(printed.match(/last|news/g), ['last', 'news']);
   });
 
   it('reports which logs could not be read', async () => {
     const mine = (args: string) => (args.includes('demo-0-a') ? ofMember : undefined);
-    const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl: mine });
+    const { code, output: printed } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl: mine });
     assert.equal(code, 1);
-    assert.match(said, /last\nNot shown: the logs of operator\./);
+    assert.match(printed, /last\nNot shown: the logs of operator\./);
   });
 });

@@ -1,14 +1,14 @@
 /** `kubectl etcd logs`: merges the logs of a cluster's members and the operator in chronological order. */
-import { ageMs } from '../../../api/age.ts';
+import { parseAgeMs } from '../../../api/age.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { type Command, type CommandContext, type Connection, formatted, lookAgain } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readCluster, readerOf } from '../../cli/read.ts';
+import { type Command, type CommandContext, type Connection, pollAgain, serializeReport } from '../../cli/command.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readCluster } from '../../cli/read.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { plain } from '../../util/terminal.ts';
-import { inOrder, isAbout, type LogLine, logText, readLog } from './model.ts';
+import { sanitize } from '../../util/terminal.ts';
+import { isAbout, type LogLine, logText, parseLog, sortByTime } from './model.ts';
 
 const OPERATOR = 'operator';
 /** Limit per log, so that the output stays readable. */
@@ -26,19 +26,23 @@ const operator: Source = {
   args: [`--namespace=${SYSTEM_NAMESPACE}`, `--selector=${RUNTIME_LABEL}`],
 };
 
-const linesOf = async ({ read }: Connection, { from, args }: Source, since: string): Promise<LogLine[] | undefined> => {
+const readLines = async (
+  { read }: Connection,
+  { from, args }: Source,
+  since: string,
+): Promise<LogLine[] | undefined> => {
   const text = await read(['logs', ...args, ...options(since)]);
-  return text === undefined ? undefined : readLog(from, text);
+  return text === undefined ? undefined : parseLog(from, text);
 };
 
-type News = {
+type LogBatch = {
   readonly lines: readonly LogLine[];
   /** The members, or the operator, whose log could not be read. */
   readonly missing: readonly string[];
 };
 
-const sourcesOf = ({ pods }: ObservedCluster): Source[] => {
-  if (!pods.known) throw new Problem(`Cannot list the member Pods: ${pods.missing.why}.`);
+const logSources = ({ pods }: ObservedCluster): Source[] => {
+  if (!pods.known) throw new CommandError(`Cannot list the member Pods: ${pods.missing.why}.`);
   const members = pods.value.flatMap(({ metadata: { name, labels } = {} }): Source[] =>
     name === undefined ? [] : [{ from: labels?.[LABELS.member] ?? name, args: [name, `--container=${CONTAINER}`] }],
   );
@@ -54,19 +58,22 @@ const createTail = (ctx: CommandContext, connection: Connection, name: string) =
   /** Timestamp of the last line returned, by source. */
   const shown = new Map<string, string>();
   const isOurs = isAbout(namespace, name);
-  return async (since: string): Promise<News> => {
-    const observed = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
-    const read = sourcesOf(observed).map(async (source) => ({ source, all: await linesOf(connection, source, since) }));
+  return async (since: string): Promise<LogBatch> => {
+    const observed = await readCluster(createReader(connection, ctx), namespace, name, ctx.now);
+    const read = logSources(observed).map(async (source) => ({
+      source,
+      all: await readLines(connection, source, since),
+    }));
     const found = await Promise.all(read);
     const lines = found.flatMap(({ source, all = [] }) => {
       const key = source.args.join();
       const last = shown.get(key) ?? '';
-      const fresh = inOrder(all).filter((line) => line.at > last && (source !== operator || isOurs(line)));
+      const fresh = sortByTime(all).filter((line) => line.at > last && (source !== operator || isOurs(line)));
       shown.set(key, fresh.at(-1)?.at ?? last);
       return fresh;
     });
     const missing = found.flatMap(({ source, all }) => (all === undefined ? [source.from] : []));
-    return { lines: plain(inOrder(lines)), missing };
+    return { lines: sanitize(sortByTime(lines)), missing };
   };
 };
 
@@ -78,34 +85,35 @@ const printLines = ({ page, print }: CommandContext, lines: readonly LogLine[]):
 export const logs: Command = {
   name: 'logs',
   summary: 'Print member and operator logs, merged in chronological order',
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   options: [
-    { flags: '-f, --follow', what: 'Stream new lines until interrupted' },
-    { flags: '--since <age>', what: 'Only show lines newer than this, such as 30m or 12h (defaults to 10m)' },
+    { flags: '-f, --follow', description: 'Stream new lines until interrupted' },
+    { flags: '--since <age>', description: 'Only show lines newer than this, such as 30m or 12h (defaults to 10m)' },
   ],
-  more: `
+  helpFooter: `
 Shows at most the last ${MAX_LINES} lines of each log. Times are in UTC.
 Exits with 1 if a log could not be read.`,
   run: async (ctx, { name = '', options: { since = '10m', follow } }) => {
-    const age = ageMs(String(since));
-    if (age === undefined) throw new Problem(`Invalid --since value ${since}: expected a duration such as 30m or 12h.`);
-    if (follow === true && ctx.output !== 'text') throw new Problem('Use --follow or -o, not both.');
+    const age = parseAgeMs(String(since));
+    if (age === undefined)
+      throw new CommandError(`Invalid --since value ${since}: expected a duration such as 30m or 12h.`);
+    if (follow === true && ctx.output !== 'text') throw new CommandError('Use --follow or -o, not both.');
     const connection = await ctx.connect();
-    const news = createTail(ctx, connection, name);
-    const first = await news(`${age / 1_000}s`);
+    const tail = createTail(ctx, connection, name);
+    const first = await tail(`${age / 1_000}s`);
     const { missing } = first;
     if (ctx.output === 'text') printLines(ctx, first.lines);
     else {
       const { namespace } = connection;
       const report = { apiVersion: OUTPUT_VERSION, kind: 'ClusterLogs', name, namespace, ...first };
-      ctx.print(await formatted(ctx.output, report));
+      ctx.print(await serializeReport(ctx.output, report));
     }
     if (missing.length > 0) {
       const why = 'You may lack permission to get pods/log, or the container has not started.';
-      ctx.complain(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
+      ctx.printError(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
     }
     while (follow === true && !ctx.signal.aborted) {
-      const { lines } = await lookAgain(ctx, () => news(OVERLAP), { lines: [], missing });
+      const { lines } = await pollAgain(ctx, () => tail(OVERLAP), { lines: [], missing });
       printLines(ctx, lines);
     }
     return missing.length === 0 ? 0 : 1;

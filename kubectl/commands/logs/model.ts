@@ -1,5 +1,5 @@
 /** Parses member and operator logs and formats them as readable lines in chronological order. */
-import { type Page, paint, type Tone } from '../../util/terminal.ts';
+import { colourize, type Page, type Tone } from '../../util/terminal.ts';
 
 export type LogLine = {
   readonly at: string;
@@ -16,12 +16,12 @@ const LEVELS: Readonly<Record<string, LogLine['level']>> = {
 };
 
 /** Fields that are omitted because the line already shows them or only developers need them. */
-const LEFT_OUT = new Set(['level', 'ts', 'time', 'caller', 'app', 'msg', 'stacktrace']);
+const OMITTED_FIELDS = new Set(['level', 'ts', 'time', 'caller', 'app', 'msg', 'stacktrace']);
 
 const fieldText = ([key, value]: [string, unknown]): string =>
   `${key}=${typeof value === 'string' && !value.includes(' ') ? value : JSON.stringify(value)}`;
 
-const parsed = (text: string): Readonly<Record<string, unknown>> | undefined => {
+const parseJsonObject = (text: string): Readonly<Record<string, unknown>> | undefined => {
   try {
     const found: unknown = text.startsWith('{') ? JSON.parse(text) : undefined;
     return typeof found === 'object' && found !== null ? (found as Readonly<Record<string, unknown>>) : undefined;
@@ -31,13 +31,13 @@ const parsed = (text: string): Readonly<Record<string, unknown>> | undefined => 
 };
 
 /** Parses the output of `kubectl logs --timestamps`. */
-export const readLog = (from: string, text: string): LogLine[] =>
+export const parseLog = (from: string, text: string): LogLine[] =>
   text.split('\n').flatMap((line): LogLine[] => {
     const [, at, rest = ''] = /^(\d{4}-\d\d-\d\dT[\d:.]+Z) (.*)$/.exec(line) ?? [];
     if (at === undefined) return [];
-    const fields = parsed(rest);
+    const fields = parseJsonObject(rest);
     if (fields === undefined) return [{ at, from, level: 'info', says: rest }];
-    const others = Object.entries(fields).filter(([key]) => !LEFT_OUT.has(key));
+    const others = Object.entries(fields).filter(([key]) => !OMITTED_FIELDS.has(key));
     const says = [String(fields.msg ?? ''), ...others.map(fieldText)].join(' ');
     return [{ at, from, level: LEVELS[String(fields.level)] ?? 'info', says }];
   });
@@ -53,7 +53,7 @@ export const isAbout =
     return named === undefined ? says.includes(`=${namespace}/${cluster}-`) : named === `${namespace}/${cluster}`;
   };
 
-export const inOrder = (lines: readonly LogLine[]): LogLine[] => lines.toSorted((a, b) => a.at.localeCompare(b.at));
+export const sortByTime = (lines: readonly LogLine[]): LogLine[] => lines.toSorted((a, b) => a.at.localeCompare(b.at));
 
 const TONES: Readonly<Record<LogLine['level'], Tone | undefined>> = {
   debug: 'dim',
@@ -64,4 +64,4 @@ const TONES: Readonly<Record<LogLine['level'], Tone | undefined>> = {
 
 /** `width` is the length of the longest source name. Lines are not wrapped, so that `grep` matches whole entries. */
 export const logText = (page: Page, { at, from, level, says }: LogLine, width: number): string =>
-  `${at.slice(11, 23)}  ${from.padEnd(width)}  ${paint(page, TONES[level], `${level.padEnd(5)}  ${says}`)}`;
+  `${at.slice(11, 23)}  ${from.padEnd(width)}  ${colourize(page, TONES[level], `${level.padEnd(5)}  ${says}`)}`;

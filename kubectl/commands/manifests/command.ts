@@ -2,28 +2,28 @@
 import { LABELS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
+import { CommandError } from '../../cli/command-error.ts';
 import { printManifests } from '../../cli/print-manifests.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readCluster, readerOf } from '../../cli/read.ts';
-import { plainManifests } from './model.ts';
+import { createReader, readCluster } from '../../cli/read.ts';
+import { buildPlainManifests } from './model.ts';
 
 export const manifests: Command = {
   name: 'manifests',
   summary: 'Print manifests that keep a cluster running without the operator',
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
-  more: `
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  helpFooter: `
 Prints the manifests without applying them. Do not apply them while the operator
 still manages the cluster. See docs/guides/migrating-away.md`,
   run: async (ctx, { name = '' }) => {
     const connection = await ctx.connect();
     const { kube, namespace } = connection;
-    const reader = readerOf(connection, ctx);
+    const reader = createReader(connection, ctx);
     const observed = await readCluster(reader, namespace, name, ctx.now);
     const { signal, deadlineMs } = reader;
     const labelSelector = `${LABELS.cluster}=${name}`;
     const services = await kube.list(resources.services, { namespace, labelSelector, signal, deadlineMs });
-    const found = plainManifests(observed, services.items);
-    if ('refused' in found) throw new Problem(found.refused);
+    const found = buildPlainManifests(observed, services.items);
+    if ('refused' in found) throw new CommandError(found.refused);
     await printManifests(ctx, found);
     return 0;
   },

@@ -9,23 +9,24 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
-import { statusOf } from '../../cluster/status.ts';
+import { buildStatus } from '../../cluster/status.ts';
 
 /** The annotations from which the container reads etcd's configuration and trusted CAs. */
-const NEEDED: readonly string[] = [ANNOTATIONS.config, ANNOTATIONS.clientCA, ANNOTATIONS.peerCA];
+const REQUIRED_ANNOTATIONS: readonly string[] = [ANNOTATIONS.config, ANNOTATIONS.clientCA, ANNOTATIONS.peerCA];
 
-const isNeeded = ([key]: readonly [string, string]): boolean => !key.startsWith(`${GROUP}/`) || NEEDED.includes(key);
+const isNeeded = ([key]: readonly [string, string]): boolean =>
+  !key.startsWith(`${GROUP}/`) || REQUIRED_ANNOTATIONS.includes(key);
 
 /**
  * The running Pod mounts the operator's copies of the certificates. Those are never renewed without the operator, so a
  * recreated Pod mounts the Secrets that the spec references.
  */
-const renewed =
+const withOriginalSecret =
   (templates: readonly Volume[]) =>
   (volume: Volume): Volume =>
     templates.find(({ name, secret }) => name === volume.name && secret !== undefined) ?? volume;
 
-const replicaSetOf = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
+const buildReplicaSet = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
   const { name = '', namespace } = metadata;
   const template = spec.template.spec;
   const annotations = Object.entries(pod.metadata?.annotations ?? {}).filter(isNeeded);
@@ -47,7 +48,7 @@ const replicaSetOf = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
           ...template,
           // Peers address this member by its hostname.
           hostname: pod.spec?.hostname ?? name,
-          volumes: (pod.spec?.volumes ?? []).map(renewed(template.volumes ?? [])),
+          volumes: (pod.spec?.volumes ?? []).map(withOriginalSecret(template.volumes ?? [])),
         },
       },
     },
@@ -58,7 +59,7 @@ const replicaSetOf = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
  * Recreates a Service if it is garbage-collected with the EtcdCluster, which can happen if Crossplane is reconciling at
  * that moment (docs/design/deletion.md#orphaning).
  */
-const serviceOf = ({ metadata = {}, spec = {} }: Service): Service => {
+const buildService = ({ metadata = {}, spec = {} }: Service): Service => {
   const { clusterIP, clusterIPs: _, ipFamilies: __, ipFamilyPolicy: ___, ...others } = spec;
   const { name, namespace, labels = {} } = metadata;
   const own = Object.entries(labels).filter(([key]) => !key.startsWith('crossplane.io/'));
@@ -71,7 +72,7 @@ const serviceOf = ({ metadata = {}, spec = {} }: Service): Service => {
 };
 
 /** Returns the manifests, or why they cannot be generated now. */
-export const plainManifests = (
+export const buildPlainManifests = (
   observed: ObservedCluster,
   services: readonly Service[],
 ): readonly (ReplicaSet | Service)[] | { readonly refused: string } => {
@@ -83,11 +84,11 @@ export const plainManifests = (
       refused: `${name} stores its data in memory, so it would be lost with the Pods. Migrate it with a snapshot instead: see docs/guides/migrating-away.md`,
     };
   }
-  const status = statusOf(observed);
+  const status = buildStatus(observed);
   const sets = members.flatMap((member) => {
     const one = status.members?.find(({ name }) => name === member.metadata.name);
     const pod = pods.find(({ metadata }) => metadata?.name === one?.pod);
-    return one?.serving === true && pod !== undefined ? [replicaSetOf(member, pod)] : [];
+    return one?.serving === true && pod !== undefined ? [buildReplicaSet(member, pod)] : [];
   });
   // A member without a ReplicaSet would be lost with its Pod.
   if (sets.length === 0 || sets.length < members.length || status.change !== undefined) {
@@ -95,5 +96,5 @@ export const plainManifests = (
       refused: `Every member of ${name} must be serving, with no change in progress. ${status.sentence}`,
     };
   }
-  return [...services.map(serviceOf), ...sets];
+  return [...services.map(buildService), ...sets];
 };

@@ -10,22 +10,22 @@ import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
-import { keeperOf } from '../../advice/explain.ts';
-import { type Command, type CommandContext, type Given, reporting } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
+import { detectGitOpsTool } from '../../advice/explain.ts';
+import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
 import { readCordoned, readInstalled } from '../../cli/read-installed.ts';
 import {
   type ClusterForecast,
-  FORECAST_CODES,
-  INTERRUPTING,
+  DISRUPTIVE_STEPS,
+  FORECAST_EXIT_CODES,
   type Installed,
   type Simulated,
 } from '../../cluster/forecast.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import type { Successors } from '../../lazy.ts';
-import { editOf, judge } from './dry-run.ts';
+import { parseEdit, validateEdit } from './dry-run.ts';
 import { forecastText } from './text.ts';
 
 const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Simulated): ClusterForecast['outcome'] => {
@@ -34,10 +34,10 @@ const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Simulated): Clu
   return steps.length + objects.length + waitsFor.length === 0 ? 'Nothing' : 'Changes';
 };
 
-type Answer = Omit<ClusterForecast, 'apiVersion' | 'kind' | 'name' | 'namespace' | 'at'>;
+type PlanResult = Omit<ClusterForecast, 'apiVersion' | 'kind' | 'name' | 'namespace' | 'at'>;
 
 /** The user's part of the spec, without `spec.crossplane`, which Crossplane owns. */
-const written = ({ spec }: { readonly spec: EtcdClusterSpec }): EtcdClusterSpec => {
+const userSpec = ({ spec }: { readonly spec: EtcdClusterSpec }): EtcdClusterSpec => {
   const { crossplane: _, ...own } = spec as EtcdClusterSpec & { readonly crossplane?: unknown };
   return own;
 };
@@ -50,15 +50,16 @@ type Running = {
   readonly members: readonly EtcdMember[];
 };
 
-const runningIn = (etcdCluster: Stored<EtcdCluster>, observed: ObservedCluster): Running | undefined => {
+const asRunning = (etcdCluster: Stored<EtcdCluster>, observed: ObservedCluster): Running | undefined => {
   const [missing] = missingIn([observed.quorum, observed.members]);
-  if (missing !== undefined) throw new Problem(`Cannot determine the state of ${observed.name}: ${missing.why}.`);
-  if (etcdCluster.metadata.deletionTimestamp !== undefined) throw new Problem(`${observed.name} is being deleted.`);
+  if (missing !== undefined) throw new CommandError(`Cannot determine the state of ${observed.name}: ${missing.why}.`);
+  if (etcdCluster.metadata.deletionTimestamp !== undefined)
+    throw new CommandError(`${observed.name} is being deleted.`);
   const [quorum, members = []] = [ifKnown(observed.quorum), ifKnown(observed.members)];
   if (quorum?.status?.clusterID !== undefined) return { etcdCluster, observed, quorum, members };
   // The operator rebuilds the EtcdQuorum within seconds. Until then, the cluster would be mistaken for a new one.
   if (etcdCluster.status?.clusterID !== undefined)
-    throw new Problem(`The operator is rebuilding the EtcdQuorum of ${observed.name}. Try again in a minute.`);
+    throw new CommandError(`The operator is rebuilding the EtcdQuorum of ${observed.name}. Try again in a minute.`);
   return undefined;
 };
 
@@ -68,35 +69,35 @@ const NOTHING: Simulated = { waitsFor: [], steps: [], objects: [] };
 const CERTIFICATES =
   'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#rotating-a-ca';
 
-const remarksOn = (
+const collectRemarks = (
   { steps }: Simulated,
   { metadata, spec }: EtcdCluster,
-  asked: EtcdClusterSpec,
+  desired: EtcdClusterSpec,
   members: number,
 ): readonly string[] => {
-  const keeper = keeperOf(metadata);
-  const fewest = Math.min(members, asked.replicas ?? members);
+  const gitOpsTool = detectGitOpsTool(metadata);
+  const fewest = Math.min(members, desired.replicas ?? members);
   return [
     ...(fewest < 3 && steps.some((step) => step.do === 'RestartMember')
       ? ['with fewer than three members, the cluster is unavailable while a member restarts']
       : []),
-    ...(!equalJson(spec.tls, asked.tls) ? [CERTIFICATES] : []),
+    ...(!equalJson(spec.tls, desired.tls) ? [CERTIFICATES] : []),
     ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
       ? ['Crossplane reconciliation is paused for this EtcdCluster, so changes take effect only after it is resumed']
       : []),
-    ...(keeper === undefined ? [] : [`${keeper} manages this EtcdCluster: make the change in Git`]),
+    ...(gitOpsTool === undefined ? [] : [`${gitOpsTool} manages this EtcdCluster: make the change in Git`]),
   ];
 };
 
 /** Builds the plan for a cluster that has not been bootstrapped yet. */
-const aboutNew = async (
-  place: Pick<ClusterForecast, 'name' | 'namespace'>,
-  asked: EtcdClusterSpec,
+const planNewCluster = async (
+  ref: Pick<ClusterForecast, 'name' | 'namespace'>,
+  desired: EtcdClusterSpec,
   installed: Installed,
   isKnown: boolean,
-): Promise<Answer> => {
+): Promise<PlanResult> => {
   const { simulateNew } = await import('../../lazy.ts');
-  const { members, ...simulated } = simulateNew(installed, place.name, place.namespace, asked);
+  const { members, ...simulated } = simulateNew(installed, ref.name, ref.namespace, desired);
   const [first] = members;
   const volume = first?.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
   const makes = first && { members: members.length, version: first.spec.version, ...present({ volume }) };
@@ -116,40 +117,42 @@ const withPreflight = async (
   simulated: Simulated,
   all: readonly Successors[],
   { kube, signal }: Reader,
-): Promise<Simulated & Pick<Answer, 'notShown'>> => {
+): Promise<Simulated & Pick<PlanResult, 'notShown'>> => {
   const { checkAdmission, checkPlacement, heldMessage } = await import('../../lazy.ts');
   const notShown = new Map<string, NotShown>();
-  const ask = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
+  const runCheck = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
     if (notShown.has(what)) return undefined;
-    const read = await attempt(what, permission, check());
+    const read = await tryRead(what, permission, check());
     if (!read.known) notShown.set(what, read.missing);
     return ifKnown(read);
   };
   for (const successors of all) {
-    const admission = await ask('whether the namespace accepts the new Pods', 'create and get Pods and volumes', () =>
-      checkAdmission(kube, successors, signal),
+    const admission = await runCheck(
+      'whether the namespace accepts the new Pods',
+      'create and get Pods and volumes',
+      () => checkAdmission(kube, successors, signal),
     );
     const refusal =
       admission?.refusal ??
-      (await ask('whether the new Pods can be scheduled where their volumes are', 'read volumes and nodes', () =>
+      (await runCheck('whether the new Pods can be scheduled where their volumes are', 'read volumes and nodes', () =>
         checkPlacement(kube, successors, admission?.admitted ?? [], signal),
       ));
     if (refusal === undefined) continue;
     const { member } = successors;
-    const stopped = simulated.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
+    const stopped = simulated.steps.findIndex((step) => step.member === member && DISRUPTIVE_STEPS.includes(step.do));
     const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
     return { ...simulated, steps: simulated.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
   }
   return { ...simulated, notShown: [...notShown.values()] };
 };
 
-const aboutEdit = async (
+const planEdit = async (
   { etcdCluster, observed, quorum, members }: Running,
-  asked: EtcdClusterSpec,
+  desired: EtcdClusterSpec,
   installed: Installed,
   reader: Reader,
-): Promise<Answer> => {
-  const { simulate, Misfit, hashes } = await import('../../lazy.ts');
+): Promise<PlanResult> => {
+  const { simulate, RenderMismatchError, hashes } = await import('../../lazy.ts');
   const { name, namespace, now } = observed;
   const cordoned = await readCordoned(reader);
   const live = {
@@ -158,18 +161,18 @@ const aboutEdit = async (
     cordoned: ifKnown(cordoned) ?? new Set<string>(),
   };
   try {
-    const { successors, ...simulated } = simulate(live, installed, written(etcdCluster), asked, hashes);
+    const { successors, ...simulated } = simulate(live, installed, userSpec(etcdCluster), desired, hashes);
     const simulation = await withPreflight(simulated, successors, reader);
-    const isLeft = simulation.steps.some((step) => step.do === 'RemoveMember');
+    const removesMember = simulation.steps.some((step) => step.do === 'RemoveMember');
     return {
       outcome: outcomeOf(simulation),
       ...simulation,
-      remarks: remarksOn(simulation, etcdCluster, asked, members.length),
-      notShown: [...missingIn([observed.pods, ...(isLeft ? [cordoned] : [])]), ...simulation.notShown],
+      remarks: collectRemarks(simulation, etcdCluster, desired, members.length),
+      notShown: [...missingIn([observed.pods, ...(removesMember ? [cordoned] : [])]), ...simulation.notShown],
     };
   } catch (error) {
-    if (!(error instanceof Misfit)) throw error;
-    throw new Problem(
+    if (!(error instanceof RenderMismatchError)) throw error;
+    throw new CommandError(
       `Cannot simulate the change: the operator rendered ${error.message} differently than this plugin would. If an EtcdPolicy has just changed, wait until the operator has applied it. Otherwise use the plugin version that matches the operator: kubectl etcd version`,
     );
   }
@@ -179,17 +182,17 @@ const aboutEdit = async (
  * The simulation does not include the old members of a takeover, so it would miss that new members are removed with
  * their data.
  */
-const isTakingOver = (running: Running | undefined, asked: EtcdClusterSpec): boolean =>
+const isTakingOver = (running: Running | undefined, desired: EtcdClusterSpec): boolean =>
   running === undefined
-    ? asked.takeover !== undefined
+    ? desired.takeover !== undefined
     : (running.quorum.status?.takingOver?.oldMembers ?? []).length > 0;
 
-const foretell = async (ctx: CommandContext, given: Given): Promise<ClusterForecast> => {
+const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<ClusterForecast> => {
   const connection = await ctx.connect();
-  const reader = readerOf(connection, ctx);
-  const edit = await editOf(ctx, given, connection.namespace);
+  const reader = createReader(connection, ctx);
+  const edit = await parseEdit(ctx, args, connection.namespace);
   const { name, namespace } = edit;
-  const etcdCluster = await readClaim(reader, namespace, name);
+  const etcdCluster = await readEtcdCluster(reader, namespace, name);
   // If the EtcdCluster does not exist, this fails with a list of those that do.
   const observed =
     etcdCluster === undefined && 'etcdCluster' in edit
@@ -197,29 +200,29 @@ const foretell = async (ctx: CommandContext, given: Given): Promise<ClusterForec
       : await readCluster(reader, namespace, name, ctx.now);
   const at = new Date(ctx.now()).toISOString();
   const head = { apiVersion: OUTPUT_VERSION, kind: 'ClusterForecast', name, namespace, at } as const;
-  const judged = await judge(connection, edit, etcdCluster);
-  if ('refusal' in judged) {
-    const refusal = { reason: 'ApiServer', message: judged.refusal };
+  const validated = await validateEdit(connection, edit, etcdCluster);
+  if ('refusal' in validated) {
+    const refusal = { reason: 'ApiServer', message: validated.refusal };
     return { ...head, outcome: 'Refused', ...NOTHING, refusal, remarks: [], notShown: [] };
   }
-  const running = etcdCluster === undefined || observed === undefined ? undefined : runningIn(etcdCluster, observed);
+  const running = etcdCluster === undefined || observed === undefined ? undefined : asRunning(etcdCluster, observed);
   const image = running?.members[0]?.spec.template.spec.containers.find((one) => one.name === CONTAINER)?.image;
   const { installed, notShown } = await readInstalled(reader, namespace, etcdCluster, image);
-  const asked = written(judged);
-  if (isTakingOver(running, asked)) {
-    throw new Problem(
+  const desired = userSpec(validated);
+  if (isTakingOver(running, desired)) {
+    throw new CommandError(
       `${name} is taking over an existing cluster, and changes cannot be simulated until that completes. See docs/guides/migration.md`,
     );
   }
-  const answer =
+  const result =
     running === undefined
-      ? await aboutNew(edit, asked, installed, etcdCluster !== undefined)
-      : await aboutEdit(running, asked, installed, reader);
-  const remarks = [...judged.warnings, ...answer.remarks];
-  return { ...head, ...answer, remarks, notShown: [...judged.notShown, ...notShown, ...answer.notShown] };
+      ? await planNewCluster(edit, desired, installed, etcdCluster !== undefined)
+      : await planEdit(running, desired, installed, reader);
+  const remarks = [...validated.warnings, ...result.remarks];
+  return { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
 };
 
-const readClaim = async (
+const readEtcdCluster = async (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
   name: string,
@@ -228,20 +231,20 @@ const readClaim = async (
     return await kube.get({ resource: resources.etcdclusters, namespace, name }, { signal, deadlineMs });
   } catch (error) {
     if (!isKubeError(error, 'Forbidden')) throw error;
-    throw new Problem(`You lack permission to get etcdclusters in namespace ${namespace}.`);
+    throw new CommandError(`You lack permission to get etcdclusters in namespace ${namespace}.`);
   }
 };
 
 export const plan: Command = {
   name: 'plan',
   summary: 'Preview what the operator would do for a change to an EtcdCluster',
-  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit with -f)' },
+  argument: { name: '[name]', description: 'Name of the EtcdCluster (omit with -f)' },
   rest: {
     name: '[field=value...]',
-    what: 'Spec fields to set, such as replicas=5 or storage.size=20Gi; null removes a field',
+    description: 'Spec fields to set, such as replicas=5 or storage.size=20Gi; null removes a field',
   },
-  options: [{ flags: '-f, --filename <file>', what: 'File with the modified EtcdCluster, or - for stdin' }],
-  more: `
+  options: [{ flags: '-f, --filename <file>', description: 'File with the modified EtcdCluster, or - for stdin' }],
+  helpFooter: `
 This command is read-only.
 
 Exit codes:
@@ -250,8 +253,8 @@ Exit codes:
   2  All or part of the change would be rejected
   4  The operator would start, then stop and wait for manual action`,
   run: reporting<ClusterForecast>({
-    report: foretell,
+    report: buildForecast,
     text: forecastText,
-    exitCode: ({ outcome }) => FORECAST_CODES[outcome],
+    exitCode: ({ outcome }) => FORECAST_EXIT_CODES[outcome],
   }),
 };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { claimsIn, complaintOf, managerOf, merged, patchFrom } from './edit.ts';
+import { applyMergePatch, classifyDryRunError, findEtcdClusters, findFieldManager, parseAssignments } from './edit.ts';
 
 describe('field=value arguments', () => {
   it('become one merge patch, in which null removes a field', () => {
-    const words = [
+    const args = [
       'replicas=5',
       'version=3.6.17',
       'storage.size=20Gi',
@@ -16,9 +16,9 @@ describe('field=value arguments', () => {
       ...{ replicas: 5, version: '3.6.17', auth: { enabled: true } },
       storage: { size: '20Gi', storageClassName: null },
     };
-    assert.deepEqual(patchFrom(words), { patch });
+    assert.deepEqual(parseAssignments(args), { patch });
     const before = { version: '3.6.16', storage: { size: '1Gi', storageClassName: 'fast', medium: '' } };
-    assert.deepEqual(merged(before, patch), {
+    assert.deepEqual(applyMergePatch(before, patch), {
       ...{ version: '3.6.17', replicas: 5, auth: { enabled: true } },
       storage: { size: '20Gi', medium: '' },
     });
@@ -26,17 +26,17 @@ describe('field=value arguments', () => {
 
   it('need a field and a value', () => {
     for (const wrong of ['replicas', '=5', 'replicas=', 'a b=1', '.replicas=5']) {
-      assert.deepEqual(patchFrom(['version=3.6.17', wrong]), { wrong });
+      assert.deepEqual(parseAssignments(['version=3.6.17', wrong]), { wrong });
     }
   });
 });
 
 it('finds EtcdClusters among other objects, and in lists', () => {
   const etcdCluster = { kind: 'EtcdCluster', metadata: { name: 'demo' } };
-  assert.deepEqual(claimsIn([null, { kind: 'Secret' }, etcdCluster, { kind: 'List', items: [etcdCluster, {}] }]), [
-    etcdCluster,
-    etcdCluster,
-  ]);
+  assert.deepEqual(
+    findEtcdClusters([null, { kind: 'Secret' }, etcdCluster, { kind: 'List', items: [etcdCluster, {}] }]),
+    [etcdCluster, etcdCluster],
+  );
 });
 
 describe('the field manager of a dry run', () => {
@@ -46,16 +46,19 @@ describe('the field manager of a dry run', () => {
     }) as unknown as EtcdCluster;
 
   it('is that of the tool that uses server-side apply', () => {
-    assert.equal(managerOf(managed('kustomize-controller', 'Apply', { 'f:version': {} })), 'kustomize-controller');
+    assert.equal(
+      findFieldManager(managed('kustomize-controller', 'Apply', { 'f:version': {} })),
+      'kustomize-controller',
+    );
   });
 
   it('is undefined for client-side apply, for Crossplane and for a new EtcdCluster', () => {
-    assert.equal(managerOf(managed('kubectl-client-side-apply', 'Update', { 'f:version': {} })), undefined);
+    assert.equal(findFieldManager(managed('kubectl-client-side-apply', 'Update', { 'f:version': {} })), undefined);
     assert.equal(
-      managerOf(managed('apiextensions.crossplane.io/composite', 'Apply', { 'f:crossplane': {} })),
+      findFieldManager(managed('apiextensions.crossplane.io/composite', 'Apply', { 'f:crossplane': {} })),
       undefined,
     );
-    assert.equal(managerOf(undefined), undefined);
+    assert.equal(findFieldManager(undefined), undefined);
   });
 });
 
@@ -78,15 +81,15 @@ describe('a kubectl error', () => {
         'EtcdPolicy small does not allow: replicas 5',
       ],
     ] as const) {
-      assert.deepEqual(complaintOf(text), { is: 'refusal', message });
+      assert.deepEqual(classifyDryRunError(text), { is: 'refusal', message });
     }
   });
 
   it('is recognized as a missing permission or a connection failure', () => {
-    const right =
+    const forbidden =
       'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "a"';
-    assert.deepEqual(complaintOf(right), { is: 'forbidden', verb: 'patch' });
+    assert.deepEqual(classifyDryRunError(forbidden), { is: 'forbidden', verb: 'patch' });
     const message = 'Unable to connect to the server: EOF';
-    assert.deepEqual(complaintOf(`${message}\n`), { is: 'failure', message });
+    assert.deepEqual(classifyDryRunError(`${message}\n`), { is: 'failure', message });
   });
 });

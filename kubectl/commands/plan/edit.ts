@@ -4,28 +4,28 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 /** A merge patch for the spec, in which null removes a field. */
 export type Patch = { readonly [field: string]: unknown };
 
-const readValue = (text: string): unknown => {
+const parseValue = (text: string): unknown => {
   if (text === 'null') return null;
   if (text === 'true' || text === 'false') return text === 'true';
   return /^\d+$/.test(text) ? Number(text) : text;
 };
 
 /** Parses `storage.size=20Gi` into a patch. Undefined if the field or the value is missing. */
-const patchOf = (word: string): Patch | undefined => {
-  const [, path, text] = /^((?:[A-Za-z]\w*\.)*[A-Za-z]\w*)=(.+)$/s.exec(word) ?? [];
+const parseAssignment = (arg: string): Patch | undefined => {
+  const [, path, text] = /^((?:[A-Za-z]\w*\.)*[A-Za-z]\w*)=(.+)$/s.exec(arg) ?? [];
   if (path === undefined || text === undefined) return undefined;
-  return path.split('.').reduceRight<unknown>((value, field) => ({ [field]: value }), readValue(text)) as Patch;
+  return path.split('.').reduceRight<unknown>((value, field) => ({ [field]: value }), parseValue(text)) as Patch;
 };
 
 const isObject = (value: unknown): value is Patch =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Applies a merge patch as the API server does. */
-export const merged = (object: unknown, patch: Patch): Patch => {
+export const applyMergePatch = (object: unknown, patch: Patch): Patch => {
   const before = isObject(object) ? object : {};
   const changed = Object.entries(patch).map(([field, value]) => [
     field,
-    isObject(value) ? merged(before[field], value) : value,
+    isObject(value) ? applyMergePatch(before[field], value) : value,
   ]);
   return Object.fromEntries(
     Object.entries({ ...before, ...Object.fromEntries(changed) }).filter(([, value]) => value !== null),
@@ -33,41 +33,41 @@ export const merged = (object: unknown, patch: Patch): Patch => {
 };
 
 /** Combines all arguments into one patch, or returns the first invalid one. */
-export const patchFrom = (words: readonly string[]): { readonly wrong: string } | { readonly patch: Patch } => {
+export const parseAssignments = (args: readonly string[]): { readonly wrong: string } | { readonly patch: Patch } => {
   let patch: Patch = {};
-  for (const word of words) {
-    const next = patchOf(word);
-    if (next === undefined) return { wrong: word };
+  for (const arg of args) {
+    const next = parseAssignment(arg);
+    if (next === undefined) return { wrong: arg };
     // Unlike applying a patch, combining patches must preserve null, which removes the field.
-    patch = joined(patch, next);
+    patch = combinePatches(patch, next);
   }
   return { patch };
 };
 
-const joined = (a: Patch, b: Patch): Patch => ({
+const combinePatches = (a: Patch, b: Patch): Patch => ({
   ...a,
   ...Object.fromEntries(
     Object.entries(b).map(([field, value]) => {
       const old = a[field];
-      return [field, isObject(old) && isObject(value) ? joined(old, value) : value];
+      return [field, isObject(old) && isObject(value) ? combinePatches(old, value) : value];
     }),
   ),
 });
 
 /** The EtcdClusters among the documents of a file. */
-export const claimsIn = (documents: readonly unknown[]): readonly EtcdCluster[] =>
+export const findEtcdClusters = (documents: readonly unknown[]): readonly EtcdCluster[] =>
   documents
     .flatMap((one) => (isObject(one) && one.kind === 'List' && Array.isArray(one.items) ? one.items : [one]))
     .filter((one): one is EtcdCluster => isObject(one) && one.kind === 'EtcdCluster' && isObject(one.metadata));
 
 /** Extracts the API server's warnings, such as those about unknown fields. */
-export const warningsIn = (text: string): readonly string[] =>
+export const parseWarnings = (text: string): readonly string[] =>
   [...text.matchAll(/^Warning: (.+)$/gm)]
     .map(([, warning = '']) => warning)
     // This warning only concerns kubectl's own bookkeeping.
     .filter((warning) => !warning.includes('last-applied-configuration'));
 
-export type Complaint =
+export type DryRunError =
   /** The API server rejects the edit. */
   | { readonly is: 'refusal'; readonly message: string }
   /** The user lacks permission for this edit, so the API server did not validate it. */
@@ -78,7 +78,7 @@ export type Complaint =
  * Classifies kubectl's error from a dry run. The cause may be preceded by the whole patch and the name of an admission
  * policy.
  */
-export const complaintOf = (text: string): Complaint => {
+export const classifyDryRunError = (text: string): DryRunError => {
   const message = text
     .replaceAll(/^Warning: .*\n/gm, '')
     .replace(/^.*(?:error when \w+ "STDIN"|strict decoding error|denied request): /s, '')
@@ -96,7 +96,7 @@ export const complaintOf = (text: string): Complaint => {
  * The field manager that applies this EtcdCluster server-side. Only a dry run with the same manager removes the fields
  * that it no longer sets. Undefined for client-side `kubectl apply`.
  */
-export const managerOf = (etcdCluster: EtcdCluster | undefined): string | undefined =>
+export const findFieldManager = (etcdCluster: EtcdCluster | undefined): string | undefined =>
   etcdCluster?.metadata.managedFields?.find(({ operation, subresource, fieldsV1, manager = '' }) => {
     const spec = (fieldsV1 as Patch | undefined)?.['f:spec'];
     return (

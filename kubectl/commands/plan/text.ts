@@ -1,12 +1,12 @@
 /** Formats the output of `plan`. */
 
 import { indented } from '../../advice/explain-text.ts';
-import { type ClusterForecast, INTERRUPTING, type SimulatedStep } from '../../cluster/forecast.ts';
+import { type ClusterForecast, DISRUPTIVE_STEPS, type SimulatedStep } from '../../cluster/forecast.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { notShownText } from '../../cluster/status-text.ts';
-import { labelled, type Page, paint, sections, wrap } from '../../util/terminal.ts';
+import { colourize, labelled, type Page, sections, wrap } from '../../util/terminal.ts';
 
-const WORDS: Readonly<Record<SimulatedStep['do'], (member: string) => string>> = {
+const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) => string>> = {
   RestartMember: (member) => `${member} restarts with its existing data`,
   AddMember: (member) => `${member} joins and replicates all data from the others`,
   RemoveMember: (member) => `${member} is removed and its data is deleted`,
@@ -23,9 +23,9 @@ const WORDS: Readonly<Record<SimulatedStep['do'], (member: string) => string>> =
 };
 
 const stepText = ({ do: what, member = '', leads, unsure }: SimulatedStep): string =>
-  `${WORDS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
+  `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
-const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {
+const headline = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {
   if (outcome === 'Nothing') return `No changes to ${name}: its members and other objects stay as they are.`;
   if (makes !== undefined && outcome !== 'Refused') {
     const volume = makes.volume === undefined ? 'in-memory storage' : `a volume of ${makes.volume}`;
@@ -43,7 +43,7 @@ const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): stri
   if (steps.some((step) => step.do === 'StopMember')) {
     return `This edit pauses ${name}: all members stop, and clients are not served.`;
   }
-  const restarts = steps.filter((step) => INTERRUPTING.includes(step.do)).length;
+  const restarts = steps.filter((step) => DISRUPTIVE_STEPS.includes(step.do)).length;
   if (restarts === 0) return `This edit changes ${name} without restarting any running member.`;
   return `This edit changes ${name}. ${restarts === 1 ? 'One member restarts' : `${restarts} members restart, one at a time`}.`;
 };
@@ -57,7 +57,7 @@ export const forecastText = (page: Page, forecast: ClusterForecast): string => {
   const tone = outcome === 'Refused' ? 'bad' : outcome === 'Stops' ? 'warn' : 'bold';
   const others = Map.groupBy(objects, ({ change }) => change);
   return sections(
-    wrap(headOf(forecast), page.width).map((line) => paint(page, tone, line)),
+    wrap(headline(forecast), page.width).map((line) => colourize(page, tone, line)),
     [
       ...(refusal === undefined ? [] : labelled(page, 'Rejected', [refusalText(refusal)], 'bad')),
       ...waitsFor.flatMap(({ reason, message }) => labelled(page, 'Waits for', [`${reason}: ${message}`], 'warn')),
@@ -65,7 +65,7 @@ export const forecastText = (page: Page, forecast: ClusterForecast): string => {
     steps.length === 0
       ? []
       : [
-          paint(page, 'bold', waitsFor.length === 0 ? 'Steps, in order' : 'Subsequent steps, in order'),
+          colourize(page, 'bold', waitsFor.length === 0 ? 'Steps, in order' : 'Subsequent steps, in order'),
           ...steps.flatMap((step, at) =>
             indented(page, stepText(step)).map((line, row) =>
               row === 0 ? `${`${at + 1}.`.padStart(4)} ${line.trimStart()}` : ` ${line}`,

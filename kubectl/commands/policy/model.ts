@@ -6,14 +6,14 @@ import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/
 import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type Cause, type Condition, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
+import { type Cause, type Condition, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { isRecord } from '../../util/fields.ts';
-import { objectWithoutSecrets } from '../../util/redact.ts';
+import { redactObject } from '../../util/redact.ts';
 
 /** A field of the cluster's spec. */
-export type GivenField = {
+export type EffectiveField = {
   readonly field: string;
   readonly value: unknown;
   /** The policy that set it. Absent if the spec sets it. */
@@ -54,13 +54,16 @@ export type ClusterPolicies = {
   readonly refusal?: Cause;
   /** In order of precedence, highest first. */
   readonly policies: readonly MatchedPolicy[];
-  readonly fields: readonly GivenField[];
+  readonly fields: readonly EffectiveField[];
   readonly notShown: readonly NotShown[];
 };
 
 /** The last accepted spec and the policies applied to it, as recorded in the EtcdQuorum. */
-export type Accepted = { readonly claim: EtcdClusterSpec; readonly given: readonly Gift[] };
-type Gift = { readonly name: string; readonly order: number } & Pick<EtcdPolicy['spec'], 'defaults' | 'patches'>;
+export type Accepted = { readonly claim: EtcdClusterSpec; readonly given: readonly AppliedPolicy[] };
+type AppliedPolicy = { readonly name: string; readonly order: number } & Pick<
+  EtcdPolicy['spec'],
+  'defaults' | 'patches'
+>;
 
 /** The spec with all defaults and patches applied, and which policy set each field. */
 export type Effective = {
@@ -69,9 +72,10 @@ export type Effective = {
 };
 
 /** Falls back to the EtcdCluster's spec if the EtcdQuorum has no policy record. */
-export const acceptedIn = ({ etcdCluster, quorum }: ObservedCluster): Accepted | undefined => {
+export const acceptedSpec = ({ etcdCluster, quorum }: ObservedCluster): Accepted | undefined => {
   const policy = ifKnown(quorum)?.spec.policy;
-  if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
+  if (policy !== undefined)
+    return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as AppliedPolicy[] };
   const { crossplane: _, ...spec } = (ifKnown(etcdCluster)?.spec ?? {}) as EtcdClusterSpec & { crossplane?: unknown };
   return ifKnown(etcdCluster) === undefined ? undefined : { claim: spec, given: [] };
 };
@@ -83,16 +87,16 @@ export const acceptedIn = ({ etcdCluster, quorum }: ObservedCluster): Accepted |
 const leaves = (value: unknown, path = '', name = ''): [path: string, value: unknown][] =>
   isRecord(value) && Object.keys(value).length > 0
     ? Object.entries(value).flatMap(([key, one]) => leaves(one, path === '' ? key : `${path}.${key}`, key))
-    : [[path, objectWithoutSecrets(value, name)]];
+    : [[path, redactObject(value, name)]];
 
 const isWithin = (path: string, other: string): boolean => path === other || path.startsWith(`${other}.`);
 
-const winnerFirst = (a: Pick<MatchedPolicy, 'name' | 'order'>, b: Pick<MatchedPolicy, 'name' | 'order'>): number =>
+const byPrecedence = (a: Pick<MatchedPolicy, 'name' | 'order'>, b: Pick<MatchedPolicy, 'name' | 'order'>): number =>
   (b.order ?? 0) - (a.order ?? 0) || (a.name < b.name ? 1 : -1);
 
-const fieldsOf = ({ given }: Accepted, { spec, origins }: Effective): GivenField[] => {
-  const offers = given
-    .toSorted(winnerFirst)
+const effectiveFields = ({ given }: Accepted, { spec, origins }: Effective): EffectiveField[] => {
+  const policyDefaults = given
+    .toSorted(byPrecedence)
     .flatMap(({ name, defaults }) => leaves(defaults ?? {}).map(([path, value]) => ({ policy: name, path, value })));
   // The schema defaults some fields to an empty string, which is equivalent to unset.
   const shown = leaves(spec).filter(([, value]) => value !== '');
@@ -101,8 +105,8 @@ const fieldsOf = ({ given }: Accepted, { spec, origins }: Effective): GivenField
     .map(([field, value]) => {
       // A patch may have changed only part of a list.
       const [, policy] = Object.entries(origins).find(([path]) => isWithin(field, path) || isWithin(path, field)) ?? [];
-      const insteadOf = offers
-        .filter((offer) => offer.path === field && offer.policy !== policy)
+      const insteadOf = policyDefaults
+        .filter((candidate) => candidate.path === field && candidate.policy !== policy)
         .map(({ policy: other, value: offered }) => ({ policy: other, value: offered }));
       return { field, value, ...present({ policy }), insteadOf };
     });
@@ -110,15 +114,15 @@ const fieldsOf = ({ given }: Accepted, { spec, origins }: Effective): GivenField
 
 const REFUSALS = new Set<string>(['PolicyRefused', 'PolicyBroken'] satisfies Reason[]);
 
-const stateOf = (
-  judged: Condition | undefined,
+const complianceState = (
+  condition: Condition | undefined,
   refusal: Cause | undefined,
   matched: readonly string[],
 ): ClusterPolicies['state'] => {
   if (refusal !== undefined) return 'Refused';
-  if (judged === undefined) return 'Unknown';
-  if (judged.status === 'Unknown') return 'Missing';
-  if (judged.status === 'False') return 'Violated';
+  if (condition === undefined) return 'Unknown';
+  if (condition.status === 'Unknown') return 'Missing';
+  if (condition.status === 'False') return 'Violated';
   return matched.length === 0 ? 'Unmatched' : 'Kept';
 };
 
@@ -126,19 +130,19 @@ const stateOf = (
 const matchedPolicy = (
   name: string,
   policy: EtcdPolicy | undefined,
-  gift: Gift | undefined,
+  applied: AppliedPolicy | undefined,
   { violations, waiting, audited }: EtcdClusterPolicy,
 ): MatchedPolicy => {
   const { order = 0, mode, existing, limits } = policy?.spec ?? {};
   return {
     name,
-    ...present({ order: policy === undefined ? gift?.order : order, mode, existing, limits }),
-    patches: [...new Set(gift?.patches?.map(({ target }) => target))],
+    ...present({ order: policy === undefined ? applied?.order : order, mode, existing, limits }),
+    patches: [...new Set(applied?.patches?.map(({ target }) => target))],
     ...present({ violation: violations?.[name], waiting: waiting?.[name], audited: audited?.[name] }),
   };
 };
 
-export const policiesOf = (
+export const buildPolicyReport = (
   observed: ObservedCluster,
   found: Read<readonly EtcdPolicy[]>,
   accepted: Accepted | undefined,
@@ -147,16 +151,16 @@ export const policiesOf = (
   const { name, namespace, now } = observed;
   const etcdCluster = ifKnown(observed.etcdCluster);
   const status = etcdCluster?.status?.policy ?? {};
-  const gifts = accepted?.given ?? [];
-  const conditions = conditionsOf(etcdCluster, undefined);
-  const judged = conditions.get('Accepted');
-  const refusal = judged?.status === 'False' && REFUSALS.has(judged.reason) ? causeOf(judged) : undefined;
+  const appliedPolicies = accepted?.given ?? [];
+  const conditions = mergeConditions(etcdCluster, undefined);
+  const condition = conditions.get('Accepted');
+  const refusal = condition?.status === 'False' && REFUSALS.has(condition.reason) ? causeOf(condition) : undefined;
   // Values from a policy may remain after it was deleted or stopped matching.
-  const names = [...new Set([...(status.matched ?? []), ...gifts.map((gift) => gift.name)])];
+  const names = [...new Set([...(status.matched ?? []), ...appliedPolicies.map((applied) => applied.name)])];
   const policies = names.map((one) => {
     const policy = ifKnown(found)?.find(({ metadata }) => metadata.name === one);
-    const gift = gifts.find((given) => given.name === one);
-    return matchedPolicy(one, policy, gift, status);
+    const applied = appliedPolicies.find((given) => given.name === one);
+    return matchedPolicy(one, policy, applied, status);
   });
   return {
     apiVersion: OUTPUT_VERSION,
@@ -164,15 +168,15 @@ export const policiesOf = (
     name,
     namespace,
     at: new Date(now).toISOString(),
-    state: stateOf(conditions.get('PolicyCompliant'), refusal, names),
+    state: complianceState(conditions.get('PolicyCompliant'), refusal, names),
     ...present({ refusal }),
-    policies: policies.sort(winnerFirst),
-    fields: accepted === undefined || effective === undefined ? [] : fieldsOf(accepted, effective),
+    policies: policies.sort(byPrecedence),
+    fields: accepted === undefined || effective === undefined ? [] : effectiveFields(accepted, effective),
     notShown: missingIn([observed.etcdCluster, observed.quorum, ...(names.length === 0 ? [] : [found])]),
   };
 };
 
-export const POLICY_CODES: Readonly<Record<ClusterPolicies['state'], ExitCode>> = {
+export const POLICY_EXIT_CODES: Readonly<Record<ClusterPolicies['state'], ExitCode>> = {
   Kept: 0,
   Unmatched: 0,
   Missing: 0,

@@ -1,15 +1,15 @@
 /** Formats the output of `policy`: a compliance summary, then each field with its source. */
 import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
-import { inFull, notShownText } from '../../cluster/status-text.ts';
-import { type Cell, labelled, type Page, paint, sections, table } from '../../util/terminal.ts';
-import type { ClusterPolicies, GivenField, MatchedPolicy } from './model.ts';
+import { formatCause, notShownText } from '../../cluster/status-text.ts';
+import { type Cell, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
+import type { ClusterPolicies, EffectiveField, MatchedPolicy } from './model.ts';
 
-const count = (many: number, what: string): string => `${many} ${what}${many === 1 ? '' : 's'}`;
+const pluralize = (many: number, what: string): string => `${many} ${what}${many === 1 ? '' : 's'}`;
 
-const headOf = ({ name, state, fields }: ClusterPolicies): string => {
+const headline = ({ name, state, fields }: ClusterPolicies): string => {
   const given = fields.filter(({ policy }) => policy !== undefined).length;
   const gets =
-    given === 0 ? `${name} gets no fields from policies` : `${name} gets ${count(given, 'field')} from policies`;
+    given === 0 ? `${name} gets no fields from policies` : `${name} gets ${pluralize(given, 'field')} from policies`;
   switch (state) {
     case 'Kept':
       return `${gets} and complies with all limits.`;
@@ -26,37 +26,37 @@ const headOf = ({ name, state, fields }: ClusterPolicies): string => {
   }
 };
 
-const shown = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
+const formatValue = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
-const fieldRow = ({ field, value, policy, insteadOf }: GivenField): Cell[] => {
-  const others = insteadOf.map((one) => `${shown(one.value)} from ${one.policy}`).join(', ');
+const fieldRow = ({ field, value, policy, insteadOf }: EffectiveField): Cell[] => {
+  const others = insteadOf.map((one) => `${formatValue(one.value)} from ${one.policy}`).join(', ');
   return [
     field,
     { text: policy ?? 'spec', tone: policy === undefined ? undefined : 'bold' },
-    `${shown(value)}${others === '' ? '' : `, instead of ${others}`}`,
+    `${formatValue(value)}${others === '' ? '' : `, instead of ${others}`}`,
   ];
 };
 
 const MODES = { Enforce: 'rejects and sets', Audit: 'only warns' } as const;
 
-const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonly GivenField[]): Cell[] => {
+const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonly EffectiveField[]): Cell[] => {
   const fields = given.filter(({ policy }) => policy === name).length;
-  const gifts = [
-    ...(fields === 0 ? [] : [count(fields, 'field')]),
+  const contributions = [
+    ...(fields === 0 ? [] : [pluralize(fields, 'field')]),
     ...(patches.length === 0 ? [] : [`patches for ${patches.join(', ')}`]),
   ];
   return [
     name,
     order === undefined ? '-' : String(order),
     mode === undefined ? '-' : `${mode}: ${MODES[mode]}`,
-    gifts.join(', ') || '-',
+    contributions.join(', ') || '-',
   ];
 };
 
 /** The limits that are maximum quantities. The others list the allowed values. */
 const AMOUNTS: ReadonlySet<string> = new Set(['storageSize', 'memory', 'cpu'] satisfies (keyof EtcdPolicyLimits)[]);
 
-const allowed = (limit: string, value: unknown): string => {
+const formatLimit = (limit: string, value: unknown): string => {
   if (AMOUNTS.has(limit)) return `at most ${value}`;
   if (Array.isArray(value)) return value.length === 0 ? 'none' : value.join(', ');
   const { from, below } = value as EtcdPolicyLimitsVersions;
@@ -64,7 +64,7 @@ const allowed = (limit: string, value: unknown): string => {
 };
 
 const limitRows = ({ name, limits = {} }: MatchedPolicy): Cell[][] =>
-  Object.entries(limits).map(([limit, value]) => [limit, name, allowed(limit, value)]);
+  Object.entries(limits).map(([limit, value]) => [limit, name, formatLimit(limit, value)]);
 
 const remarks = (page: Page, { name, mode, violation, waiting, audited }: MatchedPolicy): string[] => [
   ...(violation === undefined
@@ -85,9 +85,9 @@ export const policyText = (page: Page, report: ClusterPolicies): string => {
   const { policies, fields, refusal, state, notShown } = report;
   const limits = policies.flatMap(limitRows);
   return sections(
-    [paint(page, state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold', headOf(report))],
+    [colourize(page, state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold', headline(report))],
     [
-      ...(refusal === undefined ? [] : labelled(page, 'Reason', [inFull(Date.parse(report.at), refusal)], 'bad')),
+      ...(refusal === undefined ? [] : labelled(page, 'Reason', [formatCause(Date.parse(report.at), refusal)], 'bad')),
       ...policies.flatMap((policy) => remarks(page, policy)),
     ],
     policies.length === 0

@@ -3,34 +3,34 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { type Kube, resources } from '../../../runtime/ports/kube.ts';
-import { openStage, type Stage } from '../../../test/controllers/stage.ts';
+import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
 import type { CommandContext } from '../../cli/command.ts';
 import { recover } from './command.ts';
 
-const lose = (stage: Stage, ordinal: number): void => {
-  const { name } = stage.podOf(ordinal).metadata;
-  stage.remove(resources.persistentvolumeclaims, name);
-  stage.remove(resources.pods, name);
+const lose = (harness: Harness, ordinal: number): void => {
+  const { name } = harness.podOf(ordinal).metadata;
+  harness.remove(resources.persistentvolumeclaims, name);
+  harness.remove(resources.pods, name);
 };
 
-const withoutQuorum = async (): Promise<Stage> => {
-  const stage = openStage();
-  stage.apply({});
-  await stage.settled();
-  await stage.put('canary', 'alive');
-  lose(stage, 0);
-  lose(stage, 1);
-  await stage.pass(90_000);
+const withoutQuorum = async (): Promise<Harness> => {
+  const harness = createHarness();
+  harness.apply({});
+  await harness.settled();
+  await harness.put('canary', 'alive');
+  lose(harness, 0);
+  lose(harness, 1);
+  await harness.advance(90_000);
   // Fakes complete instantly, so hold them back: the first poll sees the data being copied, and the second an
   // unscheduled member.
-  stage.kubelet.hold(/./);
-  stage.kubelet.refuse(/demo-1/);
-  return stage;
+  harness.kubelet.holdSeedPods(/./);
+  harness.kubelet.makeUnschedulable(/demo-1/);
+  return harness;
 };
 
-type Person = {
+type User = {
   /** The reply to the prompt. Undefined simulates a non-interactive session. */
-  readonly answer?: (stage: Stage) => string | Promise<string>;
+  readonly answer?: (harness: Harness) => string | Promise<string>;
   readonly options?: Readonly<Record<string, unknown>>;
   /** Presses Ctrl-C when this is printed. */
   readonly leavesAt?: RegExp;
@@ -38,7 +38,7 @@ type Person = {
   readonly atFirst?: (quorum: EtcdQuorum) => EtcdQuorum;
 };
 
-const asAtFirst = (kube: Kube, change: () => Person['atFirst']): Kube => ({
+const withQuorumOverride = (kube: Kube, change: () => User['atFirst']): Kube => ({
   ...kube,
   get: async (ref, options) => {
     const found = await kube.get(ref, options);
@@ -47,30 +47,30 @@ const asAtFirst = (kube: Kube, change: () => Person['atFirst']): Kube => ({
   },
 });
 
-const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Person = {}) => {
+const run = async (harness: Harness, { answer, options = {}, leavesAt, atFirst }: User = {}) => {
   const ended = new AbortController();
   let printed = '';
   let pauses = 0;
   const ctx: Partial<CommandContext> = {
     page: { width: 200, colours: false },
     output: 'text',
-    canAsk: answer !== undefined,
+    canPrompt: answer !== undefined,
     signal: ended.signal,
-    now: stage.clock.now,
+    now: harness.clock.now,
     pause: async (ms) => {
-      await stage.pass(ms);
+      await harness.advance(ms);
       pauses += 1;
-      stage.kubelet.hold(undefined);
-      if (pauses === 2) stage.kubelet.refuse(undefined);
+      harness.kubelet.holdSeedPods(undefined);
+      if (pauses === 2) harness.kubelet.makeUnschedulable(undefined);
     },
     print: (text) => {
       printed += `${text}\n`;
       if (leavesAt?.test(text)) ended.abort();
     },
-    ask: async () => await answer?.(stage),
+    ask: async () => await answer?.(harness),
     readText: () => assert.fail('no file is needed'),
     connect: async () => ({
-      kube: asAtFirst(stage.server.kube, () => (pauses < 2 ? atFirst : undefined)),
+      kube: withQuorumOverride(harness.server.kube, () => (pauses < 2 ? atFirst : undefined)),
       namespace: 'team-a',
       deadlineMs: undefined,
       kubectl: (rest) => `kubectl ${rest}`,
@@ -85,14 +85,14 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
   return { code, printed };
 };
 
-const clusterID = ({ quorum }: Stage): string => quorum?.status?.clusterID ?? '';
-const consent = ({ etcdCluster }: Stage) => etcdCluster?.spec.recovery;
+const clusterID = ({ quorum }: Harness): string => quorum?.status?.clusterID ?? '';
+const specRecovery = ({ etcdCluster }: Harness) => etcdCluster?.spec.recovery;
 
 describe('kubectl etcd recover', () => {
   it('recovers the cluster after the user types the cluster ID', async () => {
-    const stage = await withoutQuorum();
-    const lost = clusterID(stage);
-    const { code, printed } = await run(stage, { answer: clusterID });
+    const harness = await withoutQuorum();
+    const lost = clusterID(harness);
+    const { code, printed } = await run(harness, { answer: clusterID });
     assert.equal(code, 0);
     const order = [
       /1\. Bring the other members back/,
@@ -104,115 +104,118 @@ describe('kubectl etcd recover', () => {
       /The operator is adding the other members: 2\/3 serving/,
       /demo has quorum\. .* recovered from member demo-2/,
     ];
-    const places = order.map((words) => printed.search(words));
-    assert.ok(!places.includes(-1), printed);
+    const positions = order.map((pattern) => printed.search(pattern));
+    assert.ok(!positions.includes(-1), printed);
     assert.deepEqual(
-      places.toSorted((a, b) => a - b),
-      places,
+      positions.toSorted((a, b) => a - b),
+      positions,
     );
-    assert.notEqual(clusterID(stage), lost);
-    assert.equal(await stage.read('canary'), 'alive');
-    stage.close();
+    assert.notEqual(clusterID(harness), lost);
+    assert.equal(await harness.read('canary'), 'alive');
+    harness.close();
   });
 
   it('can be interrupted and resumed', async () => {
-    const stage = await withoutQuorum();
-    const first = await run(stage, { answer: clusterID, leavesAt: /The operator is copying/ });
+    const harness = await withoutQuorum();
+    const first = await run(harness, { answer: clusterID, leavesAt: /The operator is copying/ });
     assert.equal(first.code, 3);
     assert.match(first.printed, /You can exit with Ctrl-C/);
-    const second = await run(stage, { answer: () => assert.fail('the user has already confirmed') });
+    const second = await run(harness, { answer: () => assert.fail('the user has already confirmed') });
     assert.equal(second.code, 0, second.printed);
     assert.doesNotMatch(second.printed, /3\. Only if/);
-    stage.close();
+    harness.close();
   });
 
   it('writes nothing without a terminal, after a wrong reply, or if Argo CD manages the EtcdCluster', async () => {
-    const stage = await withoutQuorum();
-    const silent = await run(stage);
-    assert.deepEqual([silent.code, consent(stage)], [3, undefined]);
+    const harness = await withoutQuorum();
+    const silent = await run(harness);
+    assert.deepEqual([silent.code, specRecovery(harness)], [3, undefined]);
     assert.match(silent.printed, /recovery: \{survivor: demo-2/);
     for (const answer of ['', 'yes']) {
-      const { printed } = await run(stage, { answer: () => answer });
+      const { printed } = await run(harness, { answer: () => answer });
       assert.match(printed, /Nothing was changed/);
     }
-    stage.change(resources.etcdclusters, 'demo', ({ metadata }) => {
+    harness.change(resources.etcdclusters, 'demo', ({ metadata }) => {
       metadata.annotations = { 'argocd.argoproj.io/tracking-id': 'prod:x' };
     });
-    const kept = await run(stage, { options: { yes: true } });
+    const kept = await run(harness, { options: { yes: true } });
     assert.match(kept.printed, /Argo CD \(prod\) manages this EtcdCluster, so add this line to its spec in Git/);
-    assert.deepEqual([kept.code, consent(stage)], [3, undefined]);
-    stage.close();
+    assert.deepEqual([kept.code, specRecovery(harness)], [3, undefined]);
+    harness.close();
   });
 
   it('writes nothing if the members come back during the prompt', async () => {
-    const stage = openStage();
-    stage.apply({});
-    await stage.settled();
-    for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
-    await stage.pass(90_000);
-    const { code, printed } = await run(stage, {
+    const harness = createHarness();
+    harness.apply({});
+    await harness.settled();
+    for (const node of ['node-1', 'node-2']) harness.kubelet.loseNode(node);
+    await harness.advance(90_000);
+    const { code, printed } = await run(harness, {
       answer: async () => {
-        const id = clusterID(stage);
-        for (const node of ['node-1', 'node-2']) stage.kubelet.restoreNode(node);
-        await stage.settled();
+        const id = clusterID(harness);
+        for (const node of ['node-1', 'node-2']) harness.kubelet.restoreNode(node);
+        await harness.settled();
         return id;
       },
     });
     assert.match(printed, /The cluster state changed during the prompt, so nothing was written/);
-    assert.deepEqual([code, consent(stage)], [0, undefined]);
-    stage.close();
+    assert.deepEqual([code, specRecovery(harness)], [0, undefined]);
+    harness.close();
   });
 
   it('offers no recovery in the first minute, while members may still come back', async () => {
-    const stage = openStage();
-    stage.apply({});
-    await stage.settled();
-    for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
-    await stage.pass(30_000);
-    const { printed } = await run(stage);
+    const harness = createHarness();
+    harness.apply({});
+    await harness.settled();
+    for (const node of ['node-1', 'node-2']) harness.kubelet.loseNode(node);
+    await harness.advance(30_000);
+    const { printed } = await run(harness);
     assert.match(printed, /Wait: they may still come back on their own/);
     assert.doesNotMatch(printed, /acceptDataLoss/);
-    const { printed: later } = await run(stage, { answer: () => '' });
+    const { printed: later } = await run(harness, { answer: () => '' });
     assert.match(later, /they may still come back on their own.*3\. Only if/s);
-    stage.close();
+    harness.close();
   });
 
   it('accepts only a source that the operator offers', async () => {
-    const stage = await withoutQuorum();
+    const harness = await withoutQuorum();
     await assert.rejects(
-      run(stage, { options: { yes: true, from: 'demo-1' } }),
+      run(harness, { options: { yes: true, from: 'demo-1' } }),
       /Cannot recover from demo-1\. The available options are: recovery: \{survivor: demo-2/,
     );
-    assert.equal(consent(stage), undefined);
-    stage.close();
+    assert.equal(specRecovery(harness), undefined);
+    harness.close();
   });
 
   it('waits for a slow member even if the operator offers a snapshot', async () => {
-    const stage = await withoutQuorum();
-    const line = `recovery: {snapshot: "nightly", clusterID: "${clusterID(stage)}", acceptDataLoss: true}`;
+    const harness = await withoutQuorum();
+    const line = `recovery: {snapshot: "nightly", clusterID: "${clusterID(harness)}", acceptDataLoss: true}`;
     const withoutMember = (quorum: EtcdQuorum): EtcdQuorum => {
       const { survivors: _, ...status } = quorum.status ?? {};
       const recoveryOptions = [{ description: 'go back:', spec: line, snapshot: 'nightly' }];
       return { ...quorum, status: { ...status, conditionDetails: [{ type: 'Available', recoveryOptions }] } };
     };
-    const { code, printed } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
+    const { code, printed } = await run(harness, { options: { yes: true }, atFirst: withoutMember });
     assert.match(printed, /3\. Wait for demo-2 to respond/);
-    assert.deepEqual([code, consent(stage)?.survivor, consent(stage)?.snapshot], [0, 'demo-2', undefined]);
-    stage.close();
+    assert.deepEqual(
+      [code, specRecovery(harness)?.survivor, specRecovery(harness)?.snapshot],
+      [0, 'demo-2', undefined],
+    );
+    harness.close();
   });
 
   it('explains how to renew a confirmation that predates the quorum loss', async () => {
-    const stage = openStage();
-    stage.apply({});
-    await stage.settled();
-    stage.edit({ recovery: { survivor: 'demo-2', clusterID: clusterID(stage), acceptDataLoss: true } });
-    await stage.settled();
-    lose(stage, 0);
-    lose(stage, 1);
-    await stage.pass(90_000);
-    const { printed, code } = await run(stage, { options: { yes: true } });
+    const harness = createHarness();
+    harness.apply({});
+    await harness.settled();
+    harness.edit({ recovery: { survivor: 'demo-2', clusterID: clusterID(harness), acceptDataLoss: true } });
+    await harness.settled();
+    lose(harness, 0);
+    lose(harness, 1);
+    await harness.advance(90_000);
+    const { printed, code } = await run(harness, { options: { yes: true } });
     assert.match(printed, /kubectl patch etcdcluster demo --type merge -p '\{"spec":\{"recovery":null\}\}'/);
     assert.equal(code, 3);
-    stage.close();
+    harness.close();
   });
 });

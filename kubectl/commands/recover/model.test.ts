@@ -4,7 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
 import { known, type ObservedCluster } from '../../cluster/observed.ts';
-import { recoveryOf } from './model.ts';
+import { buildRecovery } from './model.ts';
 import { recoveryText } from './text.ts';
 
 const page = { width: 200, colours: false };
@@ -30,7 +30,7 @@ const toSurvivor = {
   line: 'recovery: {survivor: demo-2, clusterID: "c1", acceptDataLoss: true}',
 };
 
-const found = (
+const recoveryFor = (
   status: Partial<EtcdQuorumStatus>,
   explanation: Partial<ClusterExplanation>,
   pods: readonly Pod[] = [],
@@ -38,15 +38,15 @@ const found = (
   const quorum = known({ status: { phase: 'QuorumLost', clusterID: 'c1', ...status } } as unknown as EtcdQuorum);
   const observed = { quorum, pods: known(pods), etcdCluster: known(undefined) } as unknown as ObservedCluster;
   const rest = { name: 'demo', at: '2026-01-01T00:04:00Z', sentence: 'demo', state: 'NotServing', troubles: [] };
-  const whole = { ...rest, actions: [], notShown: [], ...explanation } as unknown as ClusterExplanation;
-  return recoveryOf(observed, whole, (words) => `kubectl ${words}`);
+  const fullExplanation = { ...rest, actions: [], notShown: [], ...explanation } as unknown as ClusterExplanation;
+  return buildRecovery(observed, fullExplanation, (words) => `kubectl ${words}`);
 };
 
 describe('the surviving data', () => {
   it('shows which revisions would be lost, newest data first', () => {
     const survivors = [survivor('demo-2', '9'), survivor('demo-3', '12', true)];
     const loss = { since: '', lastRevision: '12' };
-    const { data } = found({ survivors, snapshots: [nightly], loss }, { consents: [toSurvivor] });
+    const { data } = recoveryFor({ survivors, snapshots: [nightly], loss }, { consents: [toSurvivor] });
     assert.deepEqual(
       data.map(({ name, loses }) => [name, loses]),
       [
@@ -55,14 +55,14 @@ describe('the surviving data', () => {
         ['nightly', 'revisions 7 to 12, and any later ones'],
       ],
     );
-    const [first] = found({ snapshots: [nightly] }, { consents: [toSnapshot] }).data;
+    const [first] = recoveryFor({ snapshots: [nightly] }, { consents: [toSnapshot] }).data;
     assert.match(first?.loses ?? '', /amount unknown/);
   });
 });
 
 describe('a running but unresponsive member', () => {
   it('may have more data than a snapshot, so recovery from the snapshot is not offered', () => {
-    const recovery = found({ snapshots: [nightly] }, { consents: [toSnapshot] }, [running('demo-2')]);
+    const recovery = recoveryFor({ snapshots: [nightly] }, { consents: [toSnapshot] }, [running('demo-2')]);
     assert.deepEqual(recovery.unheard, ['demo-2']);
     const text = recoveryText(page, recovery);
     assert.match(text, /demo-2 +member +\? +- +unknown: it is running but not responding/);
@@ -72,10 +72,10 @@ describe('a running but unresponsive member', () => {
 
   it('is not waited for if its node is lost or another survivor is offered', () => {
     const troubles = [{ member: 'demo-2', reason: 'NodeLost', message: '' }];
-    const lost = found({ snapshots: [nightly] }, { consents: [toSnapshot], troubles }, [running('demo-2')]);
+    const lost = recoveryFor({ snapshots: [nightly] }, { consents: [toSnapshot], troubles }, [running('demo-2')]);
     assert.deepEqual(lost.unheard, []);
     const status = { survivors: [survivor('demo-2', '9')] };
-    const other = found(status, { consents: [toSurvivor] }, [running('demo-1'), running('demo-2')]);
+    const other = recoveryFor(status, { consents: [toSurvivor] }, [running('demo-1'), running('demo-2')]);
     assert.deepEqual(other.unheard, []);
   });
 });

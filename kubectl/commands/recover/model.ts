@@ -6,13 +6,13 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
-import type { ClusterExplanation, Trouble } from '../../advice/explain.ts';
-import type { Consent } from '../../cluster/details.ts';
+import type { ClusterExplanation, MemberProblem } from '../../advice/explain.ts';
+import type { RecoveryChoice } from '../../cluster/details.ts';
 import type { Cause, State } from '../../cluster/health.ts';
 import type { NotShown, ObservedCluster } from '../../cluster/observed.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { silentMembers, unheardMembers } from '../../cluster/unreachable.ts';
+import { membersToWaitFor, unresponsiveMembers } from '../../cluster/unreachable.ts';
 
 /**
  * - `NotLost`: the cluster has quorum and no recovery is in progress.
@@ -25,7 +25,7 @@ import { silentMembers, unheardMembers } from '../../cluster/unreachable.ts';
 export type RecoveryStage = 'NotLost' | 'Returning' | 'Undecided' | 'Consented' | 'Recovering' | 'Joining';
 
 /** A source that the cluster could be recovered from. */
-export type DataLeft = {
+export type RecoverySource = {
   readonly kind: 'Member' | 'Snapshot';
   readonly name: string;
   /** Absent if the member did not report it. */
@@ -47,12 +47,12 @@ export type ClusterRecovery = {
   readonly waitsFor?: Cause;
   readonly runtimeProblem?: string;
   /** The members that are not serving, and the actions that may bring them back. */
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly MemberProblem[];
   readonly actions: readonly Action[];
   /** Highest revision first. */
-  readonly data: readonly DataLeft[];
+  readonly data: readonly RecoverySource[];
   /** The recovery options, best first. */
-  readonly consents: readonly Consent[];
+  readonly consents: readonly RecoveryChoice[];
   readonly keptBy?: string;
   /**
    * Members that are running but unresponsive while the operator offers only a snapshot. They may have more data and
@@ -82,18 +82,18 @@ const RECOVERY = 'RecoverQuorum';
  * Describes what recovering to `revision` would lose. The operator does not record every revision, so `last` is a lower
  * bound.
  */
-const lossAfter = (revision: string, last: string | undefined): string => {
+const describeLoss = (revision: string, last: string | undefined): string => {
   if (last === undefined) return `everything after revision ${revision} (amount unknown)`;
   return BigInt(last) > BigInt(revision)
     ? `revisions ${BigInt(revision) + 1n} to ${last}, and any later ones`
     : `only writes after revision ${revision} (none were observed)`;
 };
 
-const dataIn = (
+const listSources = (
   { survivors = [], snapshots = [], loss }: Partial<EtcdQuorumStatus>,
-  silent: readonly string[],
-): DataLeft[] => [
-  ...silent.map((name) => ({
+  unresponsive: readonly string[],
+): RecoverySource[] => [
+  ...unresponsive.map((name) => ({
     kind: 'Member' as const,
     name,
     loses: 'unknown: it is running but not responding, and may have the most data',
@@ -109,13 +109,13 @@ const dataIn = (
         kind: 'Member' as const,
         name: member,
         revision,
-        loses: learner ? 'unusable for recovery: it is a learner' : lossAfter(revision, loss?.lastRevision),
+        loses: learner ? 'unusable for recovery: it is a learner' : describeLoss(revision, loss?.lastRevision),
       })),
     ...snapshots.map(({ name, revision, takenAt }) => ({
       kind: 'Snapshot' as const,
       name,
       revision,
-      loses: lossAfter(revision, loss?.lastRevision),
+      loses: describeLoss(revision, loss?.lastRevision),
       ...present({ takenAt }),
     })),
   ].sort((a, b) => Number(BigInt(b.revision) - BigInt(a.revision))),
@@ -124,21 +124,21 @@ const dataIn = (
 /** The reason that the operator reports when it rejects spec.recovery. */
 export const REFUSED: Reason = 'RecoveryRefused';
 
-const stageOf = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
+const recoveryStage = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
   const { phase, operation, clusterID, recovered = [] } = ifKnown(observed.quorum)?.status ?? {};
   if (operation?.kind === RECOVERY) return 'Recovering';
   if (phase === 'QuorumLost') {
-    const consent = ifKnown(observed.etcdCluster)?.spec.recovery;
-    const isGiven = consent?.acceptDataLoss === true && consent.clusterID === clusterID;
-    if (isGiven && waitsFor?.reason !== REFUSED) return 'Consented';
+    const confirmation = ifKnown(observed.etcdCluster)?.spec.recovery;
+    const isConfirmed = confirmation?.acceptDataLoss === true && confirmation.clusterID === clusterID;
+    if (isConfirmed && waitsFor?.reason !== REFUSED) return 'Consented';
     return consents.length > 0 || waitsFor?.reason === REFUSED ? 'Undecided' : 'Returning';
   }
   const last = recovered.at(-1);
-  const isWhole = last === undefined || last.verifiedAt !== undefined || last.clusterID !== clusterID;
-  return isWhole || state === 'Healthy' ? 'NotLost' : 'Joining';
+  const isComplete = last === undefined || last.verifiedAt !== undefined || last.clusterID !== clusterID;
+  return isComplete || state === 'Healthy' ? 'NotLost' : 'Joining';
 };
 
-const progressOf = (
+const describeProgress = (
   stage: RecoveryStage,
   { operation, members }: Partial<EtcdQuorumStatus>,
   waitsFor: Cause | undefined,
@@ -148,14 +148,14 @@ const progressOf = (
     return `The data is available again. The operator is adding the other members: ${members} serving`;
   if (stage !== 'Recovering') return undefined;
   const step = operation?.step ?? '';
-  const does = STEPS[step] ?? `is at step ${step}`;
+  const activity = STEPS[step] ?? `is at step ${step}`;
   // `Recovering` only repeats the step, whereas any other reason explains what is blocking it.
-  const isHeldUp = waitsFor !== undefined && !['Recovering', 'QuorumLost'].includes(waitsFor.reason);
-  return `The operator ${does}${isHeldUp ? `. ${waitsFor.reason}: ${waitsFor.message}` : ''}`;
+  const isBlocked = waitsFor !== undefined && !['Recovering', 'QuorumLost'].includes(waitsFor.reason);
+  return `The operator ${activity}${isBlocked ? `. ${waitsFor.reason}: ${waitsFor.message}` : ''}`;
 };
 
 /** A confirmation that predates the quorum loss is ignored, and must be removed before a new one is accepted. */
-const removal = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kubectl): Action[] =>
+const staleConfirmationActions = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kubectl): Action[] =>
   loss?.priorConsent === undefined
     ? []
     : [
@@ -167,18 +167,18 @@ const removal = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kub
       ];
 
 /** `explain` recommends `recover`, which would be circular here. */
-const isElsewhere = ({ command }: Action): boolean => !command.includes(' etcd recover ');
+const isNotRecoverCommand = ({ command }: Action): boolean => !command.includes(' etcd recover ');
 
-export const recoveryOf = (
+export const buildRecovery = (
   observed: ObservedCluster,
   explanation: ClusterExplanation,
   kubectl: Kubectl,
 ): ClusterRecovery => {
   const { name, namespace, at, state, sentence, waitsFor, runtimeProblem, troubles, keptBy, notShown } = explanation;
   const status = ifKnown(observed.quorum)?.status ?? {};
-  const stage = stageOf(observed, explanation);
+  const stage = recoveryStage(observed, explanation);
   const isOpen = stage === 'Undecided' || stage === 'Returning';
-  const silent = isOpen ? silentMembers(observed, troubles) : [];
+  const unresponsive = isOpen ? unresponsiveMembers(observed, troubles) : [];
   const consents = stage === 'Undecided' ? explanation.consents : [];
   return {
     apiVersion: OUTPUT_VERSION,
@@ -191,14 +191,16 @@ export const recoveryOf = (
     stage,
     ...present({ waitsFor, runtimeProblem }),
     troubles: isOpen ? troubles : [],
-    actions: isOpen ? [...removal(status, name, kubectl), ...explanation.actions.filter(isElsewhere)] : [],
-    data: isOpen ? dataIn(status, silent) : [],
+    actions: isOpen
+      ? [...staleConfirmationActions(status, name, kubectl), ...explanation.actions.filter(isNotRecoverCommand)]
+      : [],
+    data: isOpen ? listSources(status, unresponsive) : [],
     consents,
-    unheard: unheardMembers(observed, troubles, consents),
+    unheard: membersToWaitFor(observed, troubles, consents),
     ...present({
       keptBy,
       clusterID: status.clusterID,
-      progress: progressOf(stage, status, waitsFor),
+      progress: describeProgress(stage, status, waitsFor),
       lost: stage === 'NotLost' || stage === 'Joining' ? status.recovered?.at(-1)?.lost?.message : undefined,
     }),
     notShown,

@@ -1,9 +1,9 @@
 /** Formats the output of `recover`, with the lossless option first and the recovery that loses data last. */
 import type { Reason } from '../../../api/reasons.ts';
 import { commandsText, indented } from '../../advice/explain-text.ts';
-import { becauseText, headText, inFull, notShownText } from '../../cluster/status-text.ts';
-import { ago, type Page, paint, sections, table, wrap } from '../../util/terminal.ts';
-import type { ClusterRecovery, DataLeft } from './model.ts';
+import { formatCause, headText, notShownText, reasonText } from '../../cluster/status-text.ts';
+import { ago, colourize, type Page, sections, table, wrap } from '../../util/terminal.ts';
+import type { ClusterRecovery, RecoverySource } from './model.ts';
 
 const COPIED: Reason = 'VolumeCopied';
 
@@ -13,16 +13,16 @@ const isCopy = ({ troubles }: ClusterRecovery): boolean =>
 
 const COPY_NOTE = '1. Recovering this copy does not affect the original cluster';
 
-const returnText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
-  paint(page, 'bold', '1. Bring the other members back if you can, which loses no data'),
+const bringBackText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
+  colourize(page, 'bold', '1. Bring the other members back if you can, which loses no data'),
   ...(stage === 'Returning'
     ? indented(page, 'Wait: they may still come back on their own, so the operator does not offer a recovery yet.')
     : []),
-  ...troubles.flatMap((trouble) => indented(page, `${trouble.member}: ${inFull(now, trouble)}`)),
+  ...troubles.flatMap((problem) => indented(page, `${problem.member}: ${formatCause(now, problem)}`)),
   ...commandsText(page, actions),
 ];
 
-const rowOf = ({ kind, name, revision = '?', takenAt, loses }: DataLeft, now: number): string[] => [
+const sourceRow = ({ kind, name, revision = '?', takenAt, loses }: RecoverySource, now: number): string[] => [
   name,
   kind.toLowerCase(),
   revision,
@@ -31,25 +31,25 @@ const rowOf = ({ kind, name, revision = '?', takenAt, loses }: DataLeft, now: nu
 ];
 
 const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] => [
-  paint(page, 'bold', '2. Review the surviving data and what recovering from it would lose'),
+  colourize(page, 'bold', '2. Review the surviving data and what recovering from it would lose'),
   ...(data.length === 0
     ? indented(page, 'The operator found no member or snapshot with data.')
     : table(
         { ...page, width: page.width - 4 },
         ['DATA', 'KIND', 'REVISION', 'TAKEN', 'LOST'],
-        data.map((one) => rowOf(one, now)),
+        data.map((one) => sourceRow(one, now)),
       ).map((line) => `    ${line}`)),
 ];
 
-const WHAT_FOLLOWS =
+const RECOVERY_EFFECTS =
   'The operator creates a new cluster from a copy of this data, and keeps the old volumes until all members are serving. The cluster ID and revisions change, so clients must restart their watches. You can leave the line in place afterwards, because it applies only once. See docs/runbooks/quorum-loss.md';
 
-const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
+const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
   const { consents, keptBy, unheard } = recovery;
   if (consents.length === 0) return [];
   if (unheard.length > 0) {
     return [
-      paint(page, 'bad', `3. Wait for ${unheard.join(' and ')} to respond`),
+      colourize(page, 'bad', `3. Wait for ${unheard.join(' and ')} to respond`),
       ...indented(
         page,
         'etcd is running there and may have more data than the snapshots. Choose a snapshot with --from only if you know that this data is unusable.',
@@ -62,9 +62,9 @@ const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
       : `${keptBy} manages this EtcdCluster, so add this line to its spec in Git:`;
   return [
     isCopy(recovery)
-      ? paint(page, 'bold', '3. Give the copy its own cluster ID')
-      : paint(page, 'bad', '3. Only if their data is permanently lost, confirm the recovery'),
-    ...indented(page, WHAT_FOLLOWS),
+      ? colourize(page, 'bold', '3. Give the copy its own cluster ID')
+      : colourize(page, 'bad', '3. Only if their data is permanently lost, confirm the recovery'),
+    ...indented(page, RECOVERY_EFFECTS),
     ...indented(page, where),
     ...consents.map(
       ({ line }, at) => `      ${line}${at === 0 ? '' : '   # only if the data in the first line cannot be used'}`,
@@ -86,14 +86,14 @@ export const recoveryText = (page: Page, recovery: ClusterRecovery): string => {
   const isOpen = stage === 'Undecided' || stage === 'Returning';
   const progress = progressText(recovery);
   return sections(
-    runtimeProblem === undefined ? [] : wrap(runtimeProblem, page.width).map((line) => paint(page, 'bad', line)),
+    runtimeProblem === undefined ? [] : wrap(runtimeProblem, page.width).map((line) => colourize(page, 'bad', line)),
     stage === 'NotLost' ? [] : headText(page, recovery),
     ...(isOpen
       ? [
-          becauseText(page, recovery),
-          isCopy(recovery) ? [paint(page, 'bold', COPY_NOTE)] : returnText(page, recovery, now),
+          reasonText(page, recovery),
+          isCopy(recovery) ? [colourize(page, 'bold', COPY_NOTE)] : bringBackText(page, recovery, now),
           dataText(page, recovery, now),
-          consentText(page, recovery),
+          confirmationText(page, recovery),
         ]
       : []),
     progress === undefined ? [] : wrap(progress, page.width),

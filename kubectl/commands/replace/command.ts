@@ -6,24 +6,24 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import type { Command, CommandContext } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { type Reader, readAll, readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, type Reader, readAll, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
-import { type Page, paint, wrap } from '../../util/terminal.ts';
+import { colourize, type Page, wrap } from '../../util/terminal.ts';
 import { followReplacement, type MemberReplacement, planReplacement } from './model.ts';
-import { type MemberRetry, retryOf } from './retry.ts';
+import { buildRetry, type MemberRetry } from './retry.ts';
 
 const kind = resources.etcdmembers as Resource<EtcdMember>;
 
-const readerFor = async (ctx: CommandContext): Promise<Reader> => readerOf(await ctx.connect(), ctx);
+const readerFor = async (ctx: CommandContext): Promise<Reader> => createReader(await ctx.connect(), ctx);
 
 type Found = { readonly member: Stored<EtcdMember>; readonly observed: ObservedCluster };
 
 /**
  * Reads a member and its cluster. Fails if any part is unreadable, because that could hide that another member is down.
  */
-export const memberNamed = async (ctx: CommandContext, name: string): Promise<Found> => {
+export const readMember = async (ctx: CommandContext, name: string): Promise<Found> => {
   const { namespace } = await ctx.connect();
   const reader = await readerFor(ctx);
   const members = await readAll(reader, kind, namespace);
@@ -31,20 +31,20 @@ export const memberNamed = async (ctx: CommandContext, name: string): Promise<Fo
   const cluster = member?.metadata.labels?.[LABELS.cluster];
   if (member === undefined || cluster === undefined) {
     const known = members.map(({ metadata }) => metadata.name).slice(0, 20);
-    throw new Problem(
+    throw new CommandError(
       `Namespace ${namespace} has no EtcdMember ${name}. ${known.length === 0 ? 'It has no members.' : `It has: ${known.join(', ')}.`}`,
     );
   }
   const observed = await readCluster(reader, namespace, cluster, ctx.now);
   for (const part of [observed.quorum, observed.members, observed.pods]) {
     if (!part.known)
-      throw new Problem(`Cannot determine the state of ${cluster}, so nothing was changed: ${part.missing.why}.`);
+      throw new CommandError(`Cannot determine the state of ${cluster}, so nothing was changed: ${part.missing.why}.`);
   }
   return { member, observed };
 };
 
 /** Sets a request annotation, which the operator removes when it handles the request. */
-export const askOfMember = async (ctx: CommandContext, name: string, request: 'retry' | 'lead'): Promise<void> => {
+export const annotateMember = async (ctx: CommandContext, name: string, request: 'retry' | 'lead'): Promise<void> => {
   const { kube, namespace } = await ctx.connect();
   const metadata = { annotations: { [ANNOTATIONS[request]]: '' } };
   await kube.mergePatch({ resource: kind, namespace, name }, { metadata }, await readerFor(ctx));
@@ -53,7 +53,7 @@ export const askOfMember = async (ctx: CommandContext, name: string, request: 'r
 const replacementText = (page: Page, { stage, says, name, remarks = [] }: MemberReplacement): string | undefined =>
   stage === 'Ready'
     ? [
-        paint(
+        colourize(
           page,
           'bold',
           `This deletes ${name} and its volume. A new member replaces it and replicates the data from the others.`,
@@ -66,26 +66,26 @@ const replacementText = (page: Page, { stage, says, name, remarks = [] }: Member
 export const replace: Command = {
   name: 'replace',
   summary: 'Replace a member with a new one on a new volume',
-  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
-  options: [{ flags: '--yes', what: 'Skip the confirmation prompt' }],
-  more: `
+  argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  options: [{ flags: '--yes', description: 'Skip the confirmation prompt' }],
+  helpFooter: `
 Refuses to proceed if the remaining members could not maintain quorum.
 ${TASK_CODES_TEXT}`,
   run: task<MemberReplacement>({
     prepare: async (ctx, { name = '' }) => {
       const { kube, namespace, kubectl } = await ctx.connect();
-      const { member, observed } = await memberNamed(ctx, name);
+      const { member, observed } = await readMember(ctx, name);
       const report = planReplacement(observed, member, kubectl);
       const { uid } = member.metadata;
       return {
         report,
-        consent: { question: `Type the member name ${name} to confirm`, word: name, about: uid },
-        begin: async () => {
+        confirmation: { question: `Type the member name ${name} to confirm`, word: name, about: uid },
+        submit: async () => {
           const done = await kube.delete({ resource: kind, namespace, name }, { uid, ...(await readerFor(ctx)) });
           if (done !== 'deleted')
-            throw new Problem(`EtcdMember ${name} has just been replaced. Run the command again.`);
+            throw new CommandError(`EtcdMember ${name} has just been replaced. Run the command again.`);
         },
-        look: async () => {
+        poll: async () => {
           const reader = await readerFor(ctx);
           const now = await readCluster(reader, namespace, observed.name, ctx.now);
           return followReplacement(now, name, report.stage === 'Ready' ? report.incarnation : undefined);
@@ -99,17 +99,17 @@ ${TASK_CODES_TEXT}`,
 export const retry: Command = {
   name: 'retry',
   summary: 'Retry a member that the operator has stopped repairing',
-  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
-  more: TASK_CODES_TEXT,
+  argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  helpFooter: TASK_CODES_TEXT,
   run: task<MemberRetry>({
     prepare: async (ctx, { name = '' }) => {
-      const { member, observed } = await memberNamed(ctx, name);
+      const { member, observed } = await readMember(ctx, name);
       return {
-        report: retryOf(observed, member, false),
-        begin: () => askOfMember(ctx, name, 'retry'),
-        look: async () => {
-          const now = await memberNamed(ctx, name);
-          return retryOf(now.observed, now.member, true);
+        report: buildRetry(observed, member, false),
+        submit: () => annotateMember(ctx, name, 'retry'),
+        poll: async () => {
+          const now = await readMember(ctx, name);
+          return buildRetry(now.observed, now.member, true);
         },
       };
     },

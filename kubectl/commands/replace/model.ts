@@ -2,13 +2,13 @@
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type Action, type Kubectl, recovery } from '../../advice/actions.ts';
-import type { Refusal, Stage, Staged } from '../../advice/progress.ts';
+import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
+import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
-import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
+import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../../cluster/status.ts';
 
-export type MemberReplacement = Staged & {
+export type MemberReplacement = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'MemberReplacement';
   readonly name: string;
@@ -37,7 +37,7 @@ const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[]
 const list = (names: readonly string[]): string => names.join(' and ') || 'none';
 
 /** Why the member cannot be replaced now. */
-const hindrance = (
+const findBlocker = (
   observed: ObservedCluster,
   member: EtcdMember,
   votes: Votes,
@@ -52,7 +52,7 @@ const hindrance = (
   if (phase === 'QuorumLost') {
     return [
       `${cluster} has lost quorum, and ${name} may have the only copy of some data.`,
-      ...recovery({ cluster, serving: false }, kubectl),
+      ...startRecovery({ cluster, serving: false }, kubectl),
     ];
   }
   if (phase === 'Paused') {
@@ -83,33 +83,38 @@ const hindrance = (
  * For these reasons the operator stops the member but keeps its volume, which may hold the data of another cluster or
  * member.
  */
-const REFUSED_DATA = new Set<string>(['ForeignData', 'ForeignIdentity', 'RevisionTooLow'] satisfies Reason[]);
+const REJECTED_DATA_REASONS = new Set<string>(['ForeignData', 'ForeignIdentity', 'RevisionTooLow'] satisfies Reason[]);
 
-const remarksOn = (name: string, { reason, message }: Cause): string[] => [
+const problemRemarks = (name: string, { reason, message }: Cause): string[] => [
   `${name} currently has a problem: ${reason}: ${message}`,
-  ...(REFUSED_DATA.has(reason)
+  ...(REJECTED_DATA_REASONS.has(reason)
     ? ['Its volume will be deleted. First make sure that no other cluster needs the data on it.']
     : []),
 ];
 
-type About = Pick<MemberReplacement, 'name' | 'cluster' | 'namespace'>;
+type MemberRef = Pick<MemberReplacement, 'name' | 'cluster' | 'namespace'>;
 
-const reportOn = (about: About, stage: Stage, says: string, ...actions: readonly Action[]): MemberReplacement => ({
+const buildReport = (
+  ref: MemberRef,
+  stage: TaskStage,
+  says: string,
+  ...actions: readonly Action[]
+): MemberReplacement => ({
   apiVersion: OUTPUT_VERSION,
   kind: 'MemberReplacement',
-  ...about,
+  ...ref,
   stage,
   says,
   ...(actions.length === 0 ? {} : { actions }),
 });
 
-const aboutOf = ({ name: cluster, namespace }: ObservedCluster, member: string): About => ({
+const memberRef = ({ name: cluster, namespace }: ObservedCluster, member: string): MemberRef => ({
   name: member,
   cluster,
   namespace,
 });
 
-const holds = ({ serving, needed }: Votes): string => {
+const describeQuorumMargin = ({ serving, needed }: Votes): string => {
   const spare = serving.length - needed;
   return `${list(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving, so quorum is maintained. Until the new member has joined, ${spare === 0 ? 'none of them' : `${spare} of them`} can fail without losing quorum.`;
 };
@@ -120,22 +125,24 @@ const REPLACING = new Set(['ReplaceMember', 'AddMember']);
 /** `member` must belong to the observed cluster. */
 export const planReplacement = (observed: ObservedCluster, member: EtcdMember, kubectl: Kubectl): MemberReplacement => {
   const name = member.metadata.name ?? '';
-  const about = aboutOf(observed, name);
+  const ref = memberRef(observed, name);
   // The replacement was already requested, perhaps with kubectl delete.
   const operation = ifKnown(observed.quorum)?.status?.operation;
-  const isUnderWay = operation?.target === name && REPLACING.has(operation.kind);
-  if (isUnderWay || member.metadata.deletionTimestamp !== undefined)
+  const isInProgress = operation?.target === name && REPLACING.has(operation.kind);
+  if (isInProgress || member.metadata.deletionTimestamp !== undefined)
     return followReplacement(observed, name, undefined);
-  const status = statusOf(observed);
+  const status = buildStatus(observed);
   const votes = votesWithout(status, ifKnown(observed.quorum)?.status?.voters ?? [], name);
-  const why = hindrance(observed, member, votes, kubectl);
+  const why = findBlocker(observed, member, votes, kubectl);
   const problem = status.members?.find((one) => one.name === name)?.problem;
   const rest = {
     ...present({ others: votes.serving, incarnation: member.status?.incarnation }),
-    remarks: problem === undefined ? [] : remarksOn(name, problem),
+    remarks: problem === undefined ? [] : problemRemarks(name, problem),
   };
   return {
-    ...(why === undefined ? reportOn(about, 'Ready', holds(votes)) : reportOn(about, 'Refused', ...why)),
+    ...(why === undefined
+      ? buildReport(ref, 'Ready', describeQuorumMargin(votes))
+      : buildReport(ref, 'Refused', ...why)),
     ...rest,
   };
 };
@@ -149,10 +156,10 @@ export const followReplacement = (
   name: string,
   former: string | undefined,
 ): MemberReplacement => {
-  const about = aboutOf(observed, name);
+  const ref = memberRef(observed, name);
   const member = ifKnown(observed.members)?.find(({ metadata }) => metadata.name === name);
   const operation = ifKnown(observed.quorum)?.status?.operation;
-  const status = statusOf(observed);
+  const status = buildStatus(observed);
   const { pod, phase = 'Pending', serving, problem } = status.members?.find((one) => one.name === name) ?? {};
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;
@@ -160,15 +167,15 @@ export const followReplacement = (
   const rest = present({ incarnation });
   if (isNew && serving === true && operation === undefined) {
     const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
-    return { ...reportOn(about, 'Done', says), ...rest };
+    return { ...buildReport(ref, 'Done', says), ...rest };
   }
-  const trouble = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
+  const problemText = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   const says = isNew
     ? phase === 'Learner'
-      ? `Step 3 of 3: the new ${name} is replicating the data from the others.${trouble}`
-      : `Step 2 of 3: creating the new ${name}.${trouble}`
+      ? `Step 3 of 3: the new ${name} is replicating the data from the others.${problemText}`
+      : `Step 2 of 3: creating the new ${name}.${problemText}`
     : operation?.target === name || member === undefined
       ? `Step 1 of 3: removing the old ${name} and deleting its volume.`
-      : `Waiting for the operator to start.${trouble}`;
-  return { ...reportOn(about, 'Running', says), ...rest };
+      : `Waiting for the operator to start.${problemText}`;
+  return { ...buildReport(ref, 'Running', says), ...rest };
 };

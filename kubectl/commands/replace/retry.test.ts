@@ -4,7 +4,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { known, type ObservedCluster } from '../../cluster/observed.ts';
-import { retryOf } from './retry.ts';
+import { buildRetry } from './retry.ts';
 
 const condition = (type: string, status: string, reason: string, message = '') => ({ type, status, reason, message });
 
@@ -16,7 +16,7 @@ const memberWith = (reason: string, annotations: Record<string, string> = {}): E
 
 const retried = (
   member: EtcdMember,
-  isAsked = false,
+  isRequested = false,
   stalled = condition('Stalled', 'False', 'Settled'),
   pods: readonly object[] = [],
 ) => {
@@ -26,7 +26,7 @@ const retried = (
     restores: known([]),
     ...{ quorum: known(quorum as unknown as EtcdQuorum), members: known([member]) },
   } as ObservedCluster;
-  return retryOf(observed, member, isAsked);
+  return buildRetry(observed, member, isRequested);
 };
 
 describe('retrying a member', () => {

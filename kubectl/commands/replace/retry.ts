@@ -3,12 +3,12 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Stage, Staged } from '../../advice/progress.ts';
+import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
-import { OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
+import { buildStatus, OUTPUT_VERSION } from '../../cluster/status.ts';
 
-export type MemberRetry = Staged & {
+export type MemberRetry = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'MemberRetry';
   readonly name: string;
@@ -18,25 +18,26 @@ export type MemberRetry = Staged & {
 };
 
 /** The reasons for which the operator stops and waits for the user. It retries all others automatically. */
-const TRIED: Readonly<Partial<Record<Reason, string>>> = {
+const RETRY_EFFECTS: Readonly<Partial<Record<Reason, string>>> = {
   ForeignData: 'will start it once more and verify its data again. Restore the correct volume first',
   ForeignIdentity: 'will start it once more and verify its data again. Restore the correct volume first',
   RevisionTooLow: 'will start it once more and verify its data again. Restore the correct volume first',
   RepairExhausted: 'will repair it once more. Fix the cause first, or this repair will fail too',
 };
 
-export const isMarked = ({ metadata }: EtcdMember): boolean => metadata.annotations?.[ANNOTATIONS.retry] !== undefined;
+export const hasRetryRequest = ({ metadata }: EtcdMember): boolean =>
+  metadata.annotations?.[ANNOTATIONS.retry] !== undefined;
 
-export const retryOf = (observed: ObservedCluster, member: EtcdMember, isAsked: boolean): MemberRetry => {
+export const buildRetry = (observed: ObservedCluster, member: EtcdMember, isRequested: boolean): MemberRetry => {
   const name = member.metadata.name ?? '';
-  const status = statusOf(observed);
+  const status = buildStatus(observed);
   const { serving = false, problem: own } = status.members?.find((one) => one.name === name) ?? {};
   // Only the cluster's condition reports that repairs are exhausted. The member's condition just reports its problem.
   const exhausted =
     status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.details?.members?.includes(name) === true;
   const problem = exhausted ? status.waitsFor : own;
-  const tried = problem === undefined ? undefined : TRIED[problem.reason as Reason];
-  const report = (stage: Stage, says: string): MemberRetry => ({
+  const effect = problem === undefined ? undefined : RETRY_EFFECTS[problem.reason as Reason];
+  const report = (stage: TaskStage, says: string): MemberRetry => ({
     apiVersion: OUTPUT_VERSION,
     kind: 'MemberRetry',
     name,
@@ -46,16 +47,19 @@ export const retryOf = (observed: ObservedCluster, member: EtcdMember, isAsked: 
     says,
     ...present({ problem }),
   });
-  if (isMarked(member)) return report('Running', `A retry of ${name} has been requested.`);
+  if (hasRetryRequest(member)) return report('Running', `A retry of ${name} has been requested.`);
   if (serving && !exhausted)
-    return report(isAsked ? 'Done' : 'Refused', `${name} is serving.${isAsked ? '' : ' There is nothing to retry.'}`);
+    return report(
+      isRequested ? 'Done' : 'Refused',
+      `${name} is serving.${isRequested ? '' : ' There is nothing to retry.'}`,
+    );
   const why = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   // The operator removes the annotation after creating the Pod, so if both are missing it has stopped the member again.
   const hasPod = ifKnown(observed.pods)?.some(({ metadata }) => metadata?.labels?.[LABELS.member] === name);
-  if (isAsked && tried !== undefined && !exhausted && hasPod === false)
+  if (isRequested && effect !== undefined && !exhausted && hasPod === false)
     return report('Failed', `The operator retried ${name} and rejected its data again.${why}`);
-  if (isAsked) return report('Running', `${name} is not serving yet.${why}`);
-  return tried === undefined
+  if (isRequested) return report('Running', `${name} is not serving yet.${why}`);
+  return effect === undefined
     ? report('Refused', `The operator has not given up on ${name} and continues automatically.${why}`)
-    : report('Ready', `The operator ${tried}.${why}`);
+    : report('Ready', `The operator ${effect}.${why}`);
 };

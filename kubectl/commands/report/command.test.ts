@@ -4,14 +4,14 @@ import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { KubeError, resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Person, type Place, runAs } from '../user.fixture.ts';
+import { createFakeApi, type FakeApi, NAMESPACE, runAs, type User } from '../user.fixture.ts';
 import { report } from './command.ts';
 
 const labels = { 'etcd-operator.cozystack.io/cluster': 'demo', 'etcd-operator.cozystack.io/member': 'demo-0' };
 
-const withCluster = (): Place => {
-  const place = openPlace();
-  const { store } = place;
+const withCluster = (): FakeApi => {
+  const api = createFakeApi();
+  const { store } = api;
   const metadata = { name: 'demo', namespace: NAMESPACE };
   const annotations = { 'my-password': 'hunter2' };
   store.put(resources.etcdclusters, { metadata, spec: { version: '3.6.16', additionalMetadata: { annotations } } });
@@ -27,7 +27,7 @@ const withCluster = (): Place => {
     involvedObject: { kind: 'EtcdCluster', name: 'demo' },
     message: 'GET https://s3.example.org/demo?X-Amz-Signature=hunter2 failed',
   });
-  return place;
+  return api;
 };
 
 const at = '2026-01-01T00:00:01.000000001Z';
@@ -39,7 +39,7 @@ const kubectl = (args: string): string | undefined => {
   return `${at} {"msg":"login","password":"hunter2"}${args.includes('--previous') ? ' before' : ''}`;
 };
 
-const unpacked = async (archive: Uint8Array): Promise<Map<string, string>> => {
+const extractArchive = async (archive: Uint8Array): Promise<Map<string, string>> => {
   const files = new Map<string, string>();
   const reader = extract();
   reader.end(gunzipSync(archive));
@@ -47,22 +47,22 @@ const unpacked = async (archive: Uint8Array): Promise<Map<string, string>> => {
   return files;
 };
 
-const reported = async (place: Pick<Place, 'server'>) => {
+const runReport = async (api: Pick<FakeApi, 'server'>) => {
   let archive: Uint8Array = new Uint8Array();
-  const asked: NonNullable<Person['asked']> = () => ({ said: '', complaint: 'forbidden' });
+  const withInput: NonNullable<User['withInput']> = () => ({ stdout: '', stderr: 'forbidden' });
   const saved = (_: string, content: Uint8Array): void => {
     archive = content;
   };
-  const result = await runAs(place, report, { name: 'demo' }, { kubectl, asked, saved });
-  return { ...result, files: await unpacked(archive) };
+  const result = await runAs(api, report, { name: 'demo' }, { kubectl, withInput, saved });
+  return { ...result, files: await extractArchive(archive) };
 };
 
 describe('kubectl etcd report', () => {
   it('archives objects, events, logs and the output of other commands', async () => {
-    const { code, said, files } = await reported(withCluster());
+    const { code, output: printed, files } = await runReport(withCluster());
     assert.equal(code, 0);
     assert.match(
-      said,
+      printed,
       /^Wrote \/home\/me\/demo-report-20260101-003000\.tar\.gz \(\d+ files[\s\S]*Warning +Review the files/,
     );
     for (const path of ['README.txt', 'status.txt', 'explain.txt', 'version.txt', 'check.txt', 'policy.txt']) {
@@ -75,7 +75,7 @@ describe('kubectl etcd report', () => {
   });
 
   it('includes no secrets and nothing about other clusters', async () => {
-    const { files } = await reported(withCluster());
+    const { files } = await runReport(withCluster());
     const all = [...files].flat().join('\n');
     assert.doesNotMatch(all, /hunter2|aHVudGVyMg|kind: Secret\n|vault/);
     assert.match(files.get('logs/operator.log') ?? '', /team-a\/demo[\s\S]*lease lost/);
@@ -86,10 +86,10 @@ describe('kubectl etcd report', () => {
     const { kube } = server;
     const list: typeof kube.list = (resource, options) =>
       resource.plural === 'events' ? Promise.reject(new KubeError('Forbidden', 'no')) : kube.list(resource, options);
-    const { code, said, files } = await reported({ server: { ...server, kube: { ...kube, list } } });
+    const { code, output: printed, files } = await runReport({ server: { ...server, kube: { ...kube, list } } });
     assert.equal(code, 0);
     const why = 'events: you lack permission to list events in namespace team-a';
-    assert.ok(said.includes(why), said);
+    assert.ok(printed.includes(why), printed);
     assert.ok(files.get('README.txt')?.includes(why));
     assert.ok(files.has('objects/pods.yaml') && !files.has('objects/events.yaml'));
   });

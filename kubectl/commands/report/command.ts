@@ -2,21 +2,21 @@
 import { isKubeError, type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, type Connection, reporting } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
 import { ifKnown, known, type NotShown, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { objectWithoutSecrets, textWithoutSecrets } from '../../util/redact.ts';
+import { redactObject, redactText } from '../../util/redact.ts';
 import { certs } from '../certs/command.ts';
 import { check } from '../check/command.ts';
 import { certificateSets } from '../check/read-installation.ts';
 import { explain } from '../explain/command.ts';
 import { policy } from '../policy/command.ts';
-import { snapshotListing } from '../snapshot/command.ts';
+import { snapshotListCommand } from '../snapshot/command.ts';
 import { status } from '../status/command.ts';
 import { timeline } from '../timeline/command.ts';
 import { version } from '../version/command.ts';
-import { belongsTo, CHECK_FIRST, type ClusterReport, operatorLog, reportText } from './model.ts';
+import { belongsTo, type ClusterReport, filterOperatorLog, REVIEW_WARNING, reportText } from './model.ts';
 
 /** A file of the archive, or why it is missing. */
 type Part = { readonly path: string; readonly content: Read<string> };
@@ -25,35 +25,47 @@ type Part = { readonly path: string; readonly content: Read<string> };
  * Wraps a connection so that every object is redacted as it is read. The other commands' output is built from these
  * objects too, because a password in one of their tables would no longer match the redaction patterns.
  */
-const cautious = (connection: Connection): Connection => {
+const withRedaction = (connection: Connection): Connection => {
   const { kube } = connection;
-  const cut = <T>(object: T): T => objectWithoutSecrets(object) as T;
+  const redact = <T>(object: T): T => redactObject(object) as T;
   return {
     ...connection,
     kube: {
       ...kube,
-      get: async (ref, options) => cut(await kube.get(ref, options)),
+      get: async (ref, options) => redact(await kube.get(ref, options)),
       list: async (resource, options) => {
         const { items, resourceVersion } = await kube.list(resource, options);
-        return { items: items.map(cut), resourceVersion };
+        return { items: items.map(redact), resourceVersion };
       },
     },
   };
 };
 
 /** Commands whose text output is included in the archive. */
-const ANSWERS: readonly Command[] = [status, explain, policy, certs, snapshotListing, timeline, check, version];
+const INCLUDED_COMMANDS: readonly Command[] = [
+  status,
+  explain,
+  policy,
+  certs,
+  snapshotListCommand,
+  timeline,
+  check,
+  version,
+];
 
-const answerOf = async (ctx: CommandContext, command: Command, name: string): Promise<Part> => {
+const captureOutput = async (ctx: CommandContext, command: Command, name: string): Promise<Part> => {
   const path = `${command.name.replace(' ', '-')}.txt`;
-  const said: string[] = [];
-  const note = (text: string): void => void said.push(text);
+  const lines: string[] = [];
+  const capture = (text: string): void => void lines.push(text);
   const page = { width: 120, colours: false };
   try {
-    await command.run({ ...ctx, page, output: 'text', print: note, complain: note }, { name, rest: [], options: {} });
-    return { path, content: known(`${said.join('\n')}\n`) };
+    await command.run(
+      { ...ctx, page, output: 'text', print: capture, printError: capture },
+      { name, rest: [], options: {} },
+    );
+    return { path, content: known(`${lines.join('\n')}\n`) };
   } catch (error) {
-    if (!(error instanceof Problem || isKubeError(error)) || isKubeError(error, 'Cancelled')) throw error;
+    if (!(error instanceof CommandError || isKubeError(error)) || isKubeError(error, 'Cancelled')) throw error;
     return { path, content: { known: false, missing: { what: path, why: error.message } } };
   }
 };
@@ -78,7 +90,7 @@ const KINDS: readonly Resource[] = [
   resources.endpointslices,
 ];
 
-const listed = async (
+const listObjects = async (
   { kube, signal, deadlineMs }: Reader,
   resource: Resource,
   namespace: string,
@@ -92,7 +104,7 @@ const listed = async (
       throw error;
     },
   );
-  return await attempt(resource.plural, `list ${resource.plural} in namespace ${namespace}`, work);
+  return await tryRead(resource.plural, `list ${resource.plural} in namespace ${namespace}`, work);
 };
 
 const manifests = async (resource: Resource, found: Read<readonly KubeObject[]>): Promise<Part[]> => {
@@ -106,13 +118,13 @@ const manifests = async (resource: Resource, found: Read<readonly KubeObject[]>)
 /** Limits per log. The most recent lines are usually the relevant ones. */
 const LOG_LIMITS = ['--timestamps', '--tail=3000', '--limit-bytes=900000'];
 
-const logOf = async ({ read }: Connection, path: string, args: readonly string[]): Promise<Part> => {
+const collectLog = async ({ read }: Connection, path: string, args: readonly string[]): Promise<Part> => {
   const text = await read(['logs', ...args, ...LOG_LIMITS]);
   const why = 'you may lack permission to get pods/log, or the container has not started';
   return { path, content: text === undefined ? { known: false, missing: { what: path, why } } : known(text) };
 };
 
-const logsOf = async (connection: Connection, name: string, pods: readonly KubeObject[]): Promise<Part[]> => {
+const collectLogs = async (connection: Connection, name: string, pods: readonly KubeObject[]): Promise<Part[]> => {
   const parts: Part[] = [];
   // Read sequentially, because each call spawns kubectl.
   for (const pod of pods) {
@@ -121,35 +133,36 @@ const logsOf = async (connection: Connection, name: string, pods: readonly KubeO
     } & KubeObject;
     const own = metadata?.name ?? '';
     const args = [own, '--all-containers', '--ignore-errors'];
-    parts.push(await logOf(connection, `logs/${own}.log`, args));
+    parts.push(await collectLog(connection, `logs/${own}.log`, args));
     const hasRestarted = state?.containerStatuses?.some(({ restartCount }) => restartCount > 0) === true;
-    if (hasRestarted) parts.push(await logOf(connection, `logs/${own}-before-restart.log`, [...args, '--previous']));
+    if (hasRestarted)
+      parts.push(await collectLog(connection, `logs/${own}-before-restart.log`, [...args, '--previous']));
   }
-  const runtime = [`--namespace=${SYSTEM_NAMESPACE}`, `--selector=${RUNTIME_LABEL}`];
-  const { path, content } = await logOf(connection, 'logs/operator.log', runtime);
-  const ours = content.known ? known(operatorLog(content.value, connection.namespace, name)) : content;
+  const controllerPods = [`--namespace=${SYSTEM_NAMESPACE}`, `--selector=${RUNTIME_LABEL}`];
+  const { path, content } = await collectLog(connection, 'logs/operator.log', controllerPods);
+  const ours = content.known ? known(filterOperatorLog(content.value, connection.namespace, name)) : content;
   return [...parts, { path, content: ours }];
 };
 
-const collected = async (ctx: CommandContext, connection: Connection, name: string): Promise<Part[]> => {
+const collectParts = async (ctx: CommandContext, connection: Connection, name: string): Promise<Part[]> => {
   const { namespace } = connection;
-  const reader = readerOf(connection, ctx);
+  const reader = createReader(connection, ctx);
   const isOurs = belongsTo(name);
   const objects = await Promise.all(
-    KINDS.map(async (resource) => ({ resource, found: await listed(reader, resource, namespace, isOurs) })),
+    KINDS.map(async (resource) => ({ resource, found: await listObjects(reader, resource, namespace, isOurs) })),
   );
-  const events = await listed(reader, resources.events, namespace, (event) => {
+  const events = await listObjects(reader, resources.events, namespace, (event) => {
     const about = (event as { involvedObject?: { name?: string } }).involvedObject?.name ?? '';
     return about === name || about.startsWith(`${name}-`);
   });
   const pods = ifKnown(objects.find(({ resource }) => resource === resources.pods)?.found ?? known([])) ?? [];
-  const answers: Part[] = [];
-  for (const command of ANSWERS) answers.push(await answerOf(ctx, command, name));
+  const outputs: Part[] = [];
+  for (const command of INCLUDED_COMMANDS) outputs.push(await captureOutput(ctx, command, name));
   return [
-    ...answers,
+    ...outputs,
     ...(await Promise.all(objects.map(({ resource, found }) => manifests(resource, found)))).flat(),
     ...(await manifests(resources.events, events)),
-    ...(await logsOf(connection, name, pods)),
+    ...(await collectLogs(connection, name, pods)),
   ];
 };
 
@@ -157,7 +170,7 @@ const readme = (name: string, at: string, notShown: readonly NotShown[]): string
   [
     `Collected by "kubectl etcd report ${name}" at ${at}. Start with explain.txt.`,
     '',
-    ...CHECK_FIRST,
+    ...REVIEW_WARNING,
     '',
     notShown.length === 0 ? 'Nothing is missing.' : 'Missing:',
     ...notShown.map(({ what, why }) => `- ${what}: ${why}`),
@@ -167,30 +180,30 @@ const readme = (name: string, at: string, notShown: readonly NotShown[]): string
 export const report: Command = {
   name: 'report',
   summary: "Collect a cluster's objects, events and logs in a redacted archive for a bug report",
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
-  more: `
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  helpFooter: `
 Writes NAME-report-TIME.tar.gz to the current directory and changes nothing in Kubernetes.
 Anything that you lack permission to read is omitted and listed as missing.
 Exits with 0 if the archive was written.`,
   run: reporting<ClusterReport>({
     report: async (ctx, { name = '' }) => {
-      const connection = cautious(await ctx.connect());
+      const connection = withRedaction(await ctx.connect());
       const { namespace } = connection;
       // If the cluster does not exist, this fails with a list of those that do.
-      const { now } = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
+      const { now } = await readCluster(createReader(connection, ctx), namespace, name, ctx.now);
       const at = new Date(now).toISOString();
-      const parts = await collected({ ...ctx, connect: async () => connection }, connection, name);
+      const parts = await collectParts({ ...ctx, connect: async () => connection }, connection, name);
       const notShown = parts.flatMap(({ content }) => (content.known ? [] : [content.missing]));
       const files = new Map([
         ['README.txt', readme(name, at, notShown)],
         ...parts.flatMap(({ path, content }): [string, string][] =>
-          content.known ? [[path, textWithoutSecrets(content.value)]] : [],
+          content.known ? [[path, redactText(content.value)]] : [],
         ),
       ]);
-      const folder = `${name}-report-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
-      const { packed } = await import('../../lazy.ts');
-      const content = await packed(folder, files, now);
-      const archive = await ctx.save(`${folder}.tar.gz`, content);
+      const directory = `${name}-report-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
+      const { createArchive } = await import('../../lazy.ts');
+      const content = await createArchive(directory, files, now);
+      const archive = await ctx.save(`${directory}.tar.gz`, content);
       return {
         ...{ apiVersion: OUTPUT_VERSION, kind: 'ClusterReport', name, namespace, at, archive },
         ...{ sizeBytes: content.length, files: [...files.keys()], notShown },

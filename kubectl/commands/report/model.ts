@@ -1,13 +1,13 @@
 /** Selects what goes into the archive of `report`, and formats its summary. */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import type { NotShown } from '../../cluster/observed.ts';
 import type { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { notShownText } from '../../cluster/status-text.ts';
 import { labelled, type Page, sections } from '../../util/terminal.ts';
-import { isAbout, readLog } from '../logs/model.ts';
+import { isAbout, parseLog } from '../logs/model.ts';
 
 export type ClusterReport = {
   readonly apiVersion: typeof OUTPUT_VERSION;
@@ -38,22 +38,22 @@ export const belongsTo =
  * Keeps the lines about this cluster and those about no cluster, such as startup errors. Other clusters' lines are
  * dropped.
  */
-export const operatorLog = (text: string, namespace: string, cluster: string): string => {
+export const filterOperatorLog = (text: string, namespace: string, cluster: string): string => {
   const isOurs = isAbout(namespace, cluster);
   return text
     .split('\n')
-    .filter((line) => readLog('', line).some((one) => isOurs(one) || !/=[a-z0-9-]+\/[a-z0-9-]/.test(one.says)))
+    .filter((line) => parseLog('', line).some((one) => isOurs(one) || !/=[a-z0-9-]+\/[a-z0-9-]/.test(one.says)))
     .join('\n');
 };
 
-export const CHECK_FIRST = [
+export const REVIEW_WARNING = [
   'Review the files before you share them. No Secret was read, and anything that looks like a password, key, token or login was redacted, but automatic redaction can miss secrets.',
   'The files still contain IP addresses and the names of namespaces, nodes, images and stores.',
 ];
 
 export const reportText = (page: Page, { archive, sizeBytes, files, notShown }: ClusterReport): string =>
   sections(
-    [`Wrote ${archive} (${files.length} files, ${bytes(sizeBytes)}).`],
-    [...labelled(page, 'Warning', CHECK_FIRST), ...labelled(page, 'To unpack', [`tar -xzf ${archive}`])],
+    [`Wrote ${archive} (${files.length} files, ${formatBytes(sizeBytes)}).`],
+    [...labelled(page, 'Warning', REVIEW_WARNING), ...labelled(page, 'To unpack', [`tar -xzf ${archive}`])],
     notShownText(page, notShown),
   );

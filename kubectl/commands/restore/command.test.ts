@@ -4,29 +4,29 @@ import { describe, it } from 'node:test';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
+import { createFakeApi, type FakeApi, NAMESPACE, runAs } from '../user.fixture.ts';
 import { restore } from './command.ts';
 
 const json = (value: object) => JSON.parse(JSON.stringify(value));
 
-const openCluster = (status: object = {}): Place => {
-  const place = openPlace();
+const openCluster = (status: object = {}): FakeApi => {
+  const api = createFakeApi();
   const metadata = { name: 'demo', namespace: NAMESPACE };
-  place.store.put(resources.etcdclusters, { metadata, spec: { version: '3.6.16' } });
-  place.store.put(resources.etcdquorums, {
+  api.store.put(resources.etcdclusters, { metadata, spec: { version: '3.6.16' } });
+  api.store.put(resources.etcdquorums, {
     metadata,
     spec: {},
     status: json({ clusterID: 'c1', phase: 'Running', ...status }),
   });
-  place.store.put(resources.pods, {
+  api.store.put(resources.pods, {
     metadata: { name: 'demo-0-a', namespace: NAMESPACE, labels: { 'etcd-operator.cozystack.io/cluster': 'demo' } },
     spec: { containers: [] },
     status: { containerStatuses: [{ name: 'etcd', state: { running: {} } }] },
   });
-  return place;
+  return api;
 };
 
-const snapshot = ({ store }: Place, name: string, status: EtcdSnapshotStatus = {}): void => {
+const snapshot = ({ store }: FakeApi, name: string, status: EtcdSnapshotStatus = {}): void => {
   store.put(resources.etcdsnapshots, {
     metadata: { name, namespace: NAMESPACE },
     spec: { clusterRef: { name: 'demo' }, destination: { pvc: { claimName: 'x' } } },
@@ -41,12 +41,12 @@ const snapshot = ({ store }: Place, name: string, status: EtcdSnapshotStatus = {
   });
 };
 
-const restores = ({ store }: Place) => store.list(resources.etcdrestores, NAMESPACE) as unknown as EtcdRestore[];
+const restores = ({ store }: FakeApi) => store.list(resources.etcdrestores, NAMESPACE) as unknown as EtcdRestore[];
 
 /** Updates the EtcdRestore's status as the operator would. */
-const phase = (place: Place, status: object) => (): void => {
-  const [found] = restores(place);
-  place.store.put(resources.etcdrestores, json({ ...found, status }));
+const phase = (api: FakeApi, status: object) => (): void => {
+  const [found] = restores(api);
+  api.store.put(resources.etcdrestores, json({ ...found, status }));
 };
 
 const revision = () => '[{"Status":{"header":{"revision":42}}},{"Status":{"header":{"revision":41}}}]';
@@ -54,25 +54,25 @@ const demo = { name: 'demo', rest: ['nightly'] };
 
 describe('kubectl etcd restore', () => {
   it('shows what would be lost, prompts for the name and waits for the restore to finish', async () => {
-    const place = openCluster();
-    snapshot(place, 'nightly');
-    const { code, said } = await runAs(place, restore, demo, {
+    const api = openCluster();
+    snapshot(api, 'nightly');
+    const { code, output: printed } = await runAs(api, restore, demo, {
       answer: () => 'demo',
       kubectl: revision,
-      meanwhile: [
-        phase(place, { phase: 'Verifying' }),
-        phase(place, { phase: 'Switching' }),
-        phase(place, { phase: 'Joining' }),
-        phase(place, { phase: 'Complete', lost: 'revisions 22 to 42' }),
+      whileWaiting: [
+        phase(api, { phase: 'Verifying' }),
+        phase(api, { phase: 'Switching' }),
+        phase(api, { phase: 'Joining' }),
+        phase(api, { phase: 'Complete', lost: 'revisions 22 to 42' }),
       ],
     });
-    assert.equal(code, 0, said);
-    assert.match(said, /Lost +revisions 22 to 42, everything written in the last 18 min\n/);
+    assert.equal(code, 0, printed);
+    assert.match(printed, /Lost +revisions 22 to 42, everything written in the last 18 min\n/);
     assert.match(
-      said,
+      printed,
       /Step 1 of 3.*\n.*\n +kubectl delete etcdrestore.*\nStep 2 of 3.*\nStep 3 of 3.*\ndemo is serving the restored data/,
     );
-    assert.deepEqual(restores(place)[0]?.spec, {
+    assert.deepEqual(restores(api)[0]?.spec, {
       clusterRef: { name: 'demo' },
       source: { snapshotRef: { name: 'nightly' } },
       clusterID: 'c1',
@@ -81,66 +81,66 @@ describe('kubectl etcd restore', () => {
   });
 
   it('writes nothing without a terminal or after a wrong reply', async () => {
-    const place = openCluster();
-    snapshot(place, 'nightly');
-    const silent = await runAs(place, restore, demo);
-    const wrong = await runAs(place, restore, demo, { answer: () => 'yes' });
-    const asJson = await runAs(place, restore, demo, { output: 'json', answer: () => 'demo' });
+    const api = openCluster();
+    snapshot(api, 'nightly');
+    const silent = await runAs(api, restore, demo);
+    const wrong = await runAs(api, restore, demo, { answer: () => 'yes' });
+    const asJson = await runAs(api, restore, demo, { output: 'json', answer: () => 'demo' });
     assert.deepEqual([silent.code, wrong.code, asJson.code], [4, 4, 4]);
-    assert.match(silent.said, /add --yes/);
-    assert.equal(JSON.parse(asJson.said).manifest.spec.clusterID, 'c1');
-    assert.deepEqual(restores(place), []);
+    assert.match(silent.output, /add --yes/);
+    assert.equal(JSON.parse(asJson.output).manifest.spec.clusterID, 'c1');
+    assert.deepEqual(restores(api), []);
   });
 
   it('discards the confirmation if the cluster ID changes during the prompt', async () => {
-    const place = openCluster();
-    snapshot(place, 'nightly');
-    const { code, said } = await runAs(place, restore, demo, {
+    const api = openCluster();
+    snapshot(api, 'nightly');
+    const { code, output: printed } = await runAs(api, restore, demo, {
       answer: () => {
         const metadata = { name: 'demo', namespace: NAMESPACE };
-        place.store.put(resources.etcdquorums, { metadata, spec: {}, status: { clusterID: 'c2', phase: 'Running' } });
+        api.store.put(resources.etcdquorums, { metadata, spec: {}, status: { clusterID: 'c2', phase: 'Running' } });
         return 'demo';
       },
     });
-    assert.match(said, /The cluster state changed during the prompt/);
-    assert.deepEqual([code, restores(place)], [4, []]);
+    assert.match(printed, /The cluster state changed during the prompt/);
+    assert.deepEqual([code, restores(api)], [4, []]);
   });
 
   it('resumes waiting for a running restore, and does not start a second one', async () => {
-    const place = openCluster();
-    snapshot(place, 'nightly');
-    snapshot(place, 'older');
-    const first = await runAs(place, restore, { ...demo, options: { yes: true } });
+    const api = openCluster();
+    snapshot(api, 'nightly');
+    snapshot(api, 'older');
+    const first = await runAs(api, restore, { ...demo, options: { yes: true } });
     assert.equal(first.code, 1, 'the user interrupted the command');
-    const other = await runAs(place, restore, { name: 'demo', rest: ['older'], options: { yes: true } });
-    assert.match(other.said, /demo is already being restored, from nightly/);
-    const again = await runAs(place, restore, demo, { meanwhile: [phase(place, { phase: 'Complete' })] });
-    assert.deepEqual([other.code, again.code, restores(place).length], [2, 0, 1]);
+    const other = await runAs(api, restore, { name: 'demo', rest: ['older'], options: { yes: true } });
+    assert.match(other.output, /demo is already being restored, from nightly/);
+    const again = await runAs(api, restore, demo, { whileWaiting: [phase(api, { phase: 'Complete' })] });
+    assert.deepEqual([other.code, again.code, restores(api).length], [2, 0, 1]);
   });
 
   it('lists what each snapshot would lose, and does not report an unknown loss as none', async () => {
-    const place = openCluster({ pastRestores: [{ lostClusterID: 'c0' }] });
-    snapshot(place, 'nightly');
-    snapshot(place, 'former', { clusterID: 'c0' });
-    snapshot(place, 'foreign', { clusterID: 'x1' });
-    snapshot(place, 'broken', { phase: 'Failed' });
-    const { said } = await runAs(place, restore, { name: 'demo' });
-    assert.match(said, /nightly .* everything written in the last 18 min \(amount unknown\)/);
-    assert.match(said, /former .* during which the cluster was restored or recovered/);
-    assert.match(said, /foreign .* all of its own data/);
-    assert.doesNotMatch(said, /broken/);
+    const api = openCluster({ pastRestores: [{ lostClusterID: 'c0' }] });
+    snapshot(api, 'nightly');
+    snapshot(api, 'former', { clusterID: 'c0' });
+    snapshot(api, 'foreign', { clusterID: 'x1' });
+    snapshot(api, 'broken', { phase: 'Failed' });
+    const { output: printed } = await runAs(api, restore, { name: 'demo' });
+    assert.match(printed, /nightly .* everything written in the last 18 min \(amount unknown\)/);
+    assert.match(printed, /former .* during which the cluster was restored or recovered/);
+    assert.match(printed, /foreign .* all of its own data/);
+    assert.doesNotMatch(printed, /broken/);
   });
 
   it('suggests recover after quorum loss, and refuses a snapshot that failed its restore test', async () => {
     const lost = openCluster({ phase: 'QuorumLost' });
     snapshot(lost, 'nightly');
-    const { code, said } = await runAs(lost, restore, { ...demo, options: { yes: true } });
-    assert.match(said, /kubectl etcd recover demo/);
-    const place = openCluster();
+    const { code, output: printed } = await runAs(lost, restore, { ...demo, options: { yes: true } });
+    assert.match(printed, /kubectl etcd recover demo/);
+    const api = openCluster();
     const proof = { result: 'Failed' as const, reason: 'SnapshotDamaged', message: 'bad', request: 'x', time: 'x' };
-    snapshot(place, 'nightly', { proof });
-    const damaged = await runAs(place, restore, { ...demo, options: { yes: true } });
-    assert.match(damaged.said, /failed its restore test\. SnapshotDamaged: bad/);
-    assert.deepEqual([code, damaged.code, restores(lost), restores(place)], [2, 2, [], []]);
+    snapshot(api, 'nightly', { proof });
+    const damaged = await runAs(api, restore, { ...demo, options: { yes: true } });
+    assert.match(damaged.output, /failed its restore test\. SnapshotDamaged: bad/);
+    assert.deepEqual([code, damaged.code, restores(lost), restores(api)], [2, 2, [], []]);
   });
 });

@@ -8,8 +8,8 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type Action, type Kubectl, recovery } from '../../advice/actions.ts';
-import type { Refusal, Stage, Staged } from '../../advice/progress.ts';
+import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
+import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { since } from '../../util/terminal.ts';
@@ -22,7 +22,7 @@ export type Choice = {
   readonly loses: string;
 };
 
-export type ClusterRestore = Staged & {
+export type ClusterRestore = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'ClusterRestore';
   readonly name: string;
@@ -41,8 +41,8 @@ export type ClusterRestore = Staged & {
 };
 
 /** The highest revision in etcdctl's output, which has one header per member. */
-export const lastRevision = (answer: string | undefined): string | undefined => {
-  const found = [...(answer ?? '').matchAll(/"revision":\s*(\d{1,19})\b/g)].map(([, digits = '0']) => BigInt(digits));
+export const parseLatestRevision = (output: string | undefined): string | undefined => {
+  const found = [...(output ?? '').matchAll(/"revision":\s*(\d{1,19})\b/g)].map(([, digits = '0']) => BigInt(digits));
   return found.toSorted((a, b) => Number(b - a))[0]?.toString();
 };
 
@@ -50,7 +50,7 @@ export const lastRevision = (answer: string | undefined): string | undefined => 
 const formerIDs = ({ pastRestores = [], recovered = [] }: EtcdQuorumStatus): (string | undefined)[] =>
   [...pastRestores, ...recovered].map(({ lostClusterID }) => lostClusterID);
 
-const lossBy = (
+const describeLoss = (
   { status = {} }: EtcdSnapshot,
   quorum: EtcdQuorumStatus,
   last: string | undefined,
@@ -70,16 +70,16 @@ const lossBy = (
   return `${BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`}, ${recent}`;
 };
 
-const isOver = ({ status }: EtcdRestore): boolean => status?.phase === 'Complete' || status?.phase === 'Failed';
+const isFinished = ({ status }: EtcdRestore): boolean => status?.phase === 'Complete' || status?.phase === 'Failed';
 
-const ofCluster =
+const isForCluster =
   (name: string) =>
   ({ spec }: EtcdRestore): boolean =>
     spec.clusterRef.name === name;
 
 /** The restore in progress, if any. */
-export const openRestore = (restores: readonly EtcdRestore[], cluster: string): EtcdRestore | undefined =>
-  restores.filter(ofCluster(cluster)).find((one) => !isOver(one));
+export const findActiveRestore = (restores: readonly EtcdRestore[], cluster: string): EtcdRestore | undefined =>
+  restores.filter(isForCluster(cluster)).find((one) => !isFinished(one));
 
 /** What each phase means for clients. The condition's message only repeats this unless the restore is blocked. */
 const PHASES: Readonly<Record<string, string>> = {
@@ -88,13 +88,13 @@ const PHASES: Readonly<Record<string, string>> = {
   Switching: 'Step 2 of 3: replacing the data. The cluster is unavailable for a few seconds',
   Joining: 'Step 3 of 3: adding the other members. The cluster is serving the restored data',
 };
-const USUAL = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
+const PROGRESS_REASONS = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
-type About = Pick<ObservedCluster, 'name' | 'namespace' | 'now'>;
+type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now'>;
 
-const reportOn = (
-  { name, namespace, now }: About,
-  stage: Stage,
+const buildReport = (
+  { name, namespace, now }: ClusterRef,
+  stage: TaskStage,
   says: string,
   ...actions: readonly Action[]
 ): ClusterRestore => ({
@@ -111,30 +111,34 @@ const reportOn = (
 });
 
 /** Reports the progress of a restore. */
-export const followRestore = (about: About, restore: EtcdRestore, kubectl: Kubectl): ClusterRestore => {
+export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl: Kubectl): ClusterRestore => {
   const { metadata, status = {} } = restore;
   const { phase = 'Pending', conditions = [], lost } = status;
   const { reason = '', message = '' } = conditions.find(({ type }) => type === 'Ready') ?? {};
   const command = kubectl(`delete etcdrestore ${metadata.name}`);
   const rest = { manifest: restore, phase };
   if (phase === 'Complete') {
-    const says = `${about.name} is serving the restored data. Lost: ${lost ?? 'unknown'}. The replaced data is still on its volumes.`;
+    const says = `${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}. The replaced data is still on its volumes.`;
     const purpose = 'once you are sure that you no longer need it, delete it';
-    return { ...reportOn(about, 'Done', says, { purpose, command }), ...rest };
+    return { ...buildReport(cluster, 'Done', says, { purpose, command }), ...rest };
   }
   if (phase === 'Failed') {
     return {
-      ...reportOn(about, 'Failed', `The restore failed, and ${about.name} keeps its own data. ${reason}: ${message}`),
+      ...buildReport(
+        cluster,
+        'Failed',
+        `The restore failed, and ${cluster.name} keeps its own data. ${reason}: ${message}`,
+      ),
       ...rest,
     };
   }
-  const heldUp = reason === '' || USUAL.has(reason) ? '' : ` ${reason}: ${message}.`;
+  const blockedText = reason === '' || PROGRESS_REASONS.has(reason) ? '' : ` ${reason}: ${message}.`;
   const back = phase === 'Verifying' ? [{ purpose: 'to cancel the restore and keep the current data', command }] : [];
-  return { ...reportOn(about, 'Running', `${PHASES[phase] ?? phase}.${heldUp}`, ...back), ...rest };
+  return { ...buildReport(cluster, 'Running', `${PHASES[phase] ?? phase}.${blockedText}`, ...back), ...rest };
 };
 
-const manifestOf = (
-  { name: cluster, namespace }: About,
+const buildRestore = (
+  { name: cluster, namespace }: ClusterRef,
   snapshot: string,
   clusterID: string,
   name: string,
@@ -146,19 +150,19 @@ const manifestOf = (
 });
 
 /** Why the cluster cannot be restored now. In these cases the operator would also reject the restore or wait. */
-const hindrance = (name: string, quorum: EtcdQuorum | undefined, kubectl: Kubectl): Refusal | undefined => {
+const findClusterBlocker = (name: string, quorum: EtcdQuorum | undefined, kubectl: Kubectl): Refusal | undefined => {
   const { phase, clusterID } = quorum?.status ?? {};
   if (clusterID === undefined) return [`${name} has not bootstrapped yet, so it has no data to replace.`];
   if (phase === 'QuorumLost')
     return [
       `${name} has lost quorum, so it needs a recovery instead of a restore.`,
-      ...recovery({ cluster: name, serving: false }, kubectl),
+      ...startRecovery({ cluster: name, serving: false }, kubectl),
     ];
   if (phase === 'Paused') return [`${name} is paused. Raise spec.replicas first.`];
   return undefined;
 };
 
-const hindranceBy = (snapshot: EtcdSnapshot): Refusal | undefined => {
+const findSnapshotBlocker = (snapshot: EtcdSnapshot): Refusal | undefined => {
   const { metadata, status } = snapshot;
   if (status?.phase !== 'Complete') return [`Snapshot ${metadata.name} is not complete, so it cannot be restored.`];
   return status.proof?.result === 'Failed'
@@ -166,9 +170,9 @@ const hindranceBy = (snapshot: EtcdSnapshot): Refusal | undefined => {
     : undefined;
 };
 
-const lastTo = (restores: readonly EtcdRestore[], snapshot: string, { name, now }: About): string[] => {
+const repeatWarning = (restores: readonly EtcdRestore[], snapshot: string, { name, now }: ClusterRef): string[] => {
   const last = restores
-    .filter(ofCluster(name))
+    .filter(isForCluster(name))
     .filter(({ spec, status }) => spec.source.snapshotRef?.name === snapshot && status?.phase === 'Complete')
     .map(({ status }) => status?.completionTime ?? '')
     .toSorted()
@@ -180,7 +184,7 @@ const lastTo = (restores: readonly EtcdRestore[], snapshot: string, { name, now 
       ];
 };
 
-type Wish = {
+type RestoreRequest = {
   /** The name of the snapshot, or undefined to list the snapshots. */
   readonly snapshot: string | undefined;
   readonly restores: readonly EtcdRestore[];
@@ -197,33 +201,33 @@ type Wish = {
 export const planRestore = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
-  { snapshot: wanted, restores, revision, restoreName, keptBy }: Wish,
+  { snapshot: wanted, restores, revision, restoreName, keptBy }: RestoreRequest,
   kubectl: Kubectl,
 ): ClusterRestore => {
   const { name, now } = observed;
-  const open = openRestore(restores, name);
+  const open = findActiveRestore(restores, name);
   if (open !== undefined) {
     const { snapshotRef } = open.spec.source;
     if (wanted === undefined || snapshotRef?.name === wanted) return followRestore(observed, open, kubectl);
     const other = `${name} is already being restored, from ${snapshotRef?.name ?? 'a store'}.`;
-    return reportOn(observed, 'Refused', other, {
+    return buildReport(observed, 'Refused', other, {
       purpose: 'watch its progress',
       command: kubectl(`etcd restore ${name}`),
     });
   }
   const quorum = ifKnown(observed.quorum);
   const clusterID = quorum?.status?.clusterID;
-  const choiceOf = (one: EtcdSnapshot): Choice => ({
+  const toChoice = (one: EtcdSnapshot): Choice => ({
     snapshot: one.metadata.name ?? '',
     ...present({ takenAt: one.status?.completionTime, revision: one.status?.revision }),
-    loses: lossBy(one, quorum?.status ?? {}, revision, now),
+    loses: describeLoss(one, quorum?.status ?? {}, revision, now),
   });
-  const refusal = hindrance(name, quorum, kubectl);
-  if (refusal !== undefined || clusterID === undefined) return reportOn(observed, 'Refused', ...(refusal ?? ['']));
+  const refusal = findClusterBlocker(name, quorum, kubectl);
+  if (refusal !== undefined || clusterID === undefined) return buildReport(observed, 'Refused', ...(refusal ?? ['']));
   if (wanted === undefined) {
     const choices = snapshots
-      .filter((one) => one.spec.clusterRef.name === name && hindranceBy(one) === undefined)
-      .map(choiceOf)
+      .filter((one) => one.spec.clusterRef.name === name && findSnapshotBlocker(one) === undefined)
+      .map(toChoice)
       .toSorted((a, b) => (b.takenAt ?? '').localeCompare(a.takenAt ?? ''));
     const says: Refusal =
       choices.length === 0
@@ -232,28 +236,28 @@ export const planRestore = (
             'Nothing was changed.',
             { purpose: 'restore one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
           ];
-    return { ...reportOn(observed, 'Refused', ...says), ...present({ revision }), choices };
+    return { ...buildReport(observed, 'Refused', ...says), ...present({ revision }), choices };
   }
   const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
   if (chosen === undefined) {
     const see = { purpose: 'list the available snapshots', command: kubectl(`etcd restore ${name}`) };
-    return reportOn(observed, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
+    return buildReport(observed, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
   }
-  const unfit = hindranceBy(chosen);
-  if (unfit !== undefined) return reportOn(observed, 'Refused', ...unfit);
-  const choice = choiceOf(chosen);
+  const snapshotBlocker = findSnapshotBlocker(chosen);
+  if (snapshotBlocker !== undefined) return buildReport(observed, 'Refused', ...snapshotBlocker);
+  const choice = toChoice(chosen);
   return {
-    ...reportOn(observed, 'Ready', `${name} would lose ${choice.loses}.`),
+    ...buildReport(observed, 'Ready', `${name} would lose ${choice.loses}.`),
     ...present({ revision }),
     choices: [choice],
     remarks: [
-      ...lastTo(restores, wanted, observed),
+      ...repeatWarning(restores, wanted, observed),
       ...(keptBy === undefined
         ? []
         : [
             `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
           ]),
     ],
-    manifest: manifestOf(observed, wanted, clusterID, restoreName),
+    manifest: buildRestore(observed, wanted, clusterID, restoreName),
   };
 };

@@ -1,7 +1,7 @@
 /** Formats a restore plan: what would be lost, then the steps. */
 
-import { stagedText } from '../../advice/progress-text.ts';
-import { ago, labelled, type Page, paint, sections, table } from '../../util/terminal.ts';
+import { taskProgressText } from '../../advice/progress-text.ts';
+import { ago, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import type { ClusterRestore } from './model.ts';
 
 const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
@@ -25,10 +25,10 @@ const STEPS = [
 export const restoreText = (page: Page, report: ClusterRestore): string | undefined => {
   const { choices, remarks, name, stage } = report;
   if (choices.length === 0) return undefined;
-  if (stage !== 'Ready') return sections(choicesText(page, report), [stagedText(page, report)]);
+  if (stage !== 'Ready') return sections(choicesText(page, report), [taskProgressText(page, report)]);
   const [choice] = choices;
   return sections(
-    [paint(page, 'bold', `This replaces all data in ${name} with the contents of snapshot ${choice?.snapshot}.`)],
+    [colourize(page, 'bold', `This replaces all data in ${name} with the contents of snapshot ${choice?.snapshot}.`)],
     [
       ...labelled(page, 'Lost', [choice?.loses ?? ''], 'bad'),
       ...labelled(page, 'Steps', STEPS),

@@ -3,30 +3,30 @@ import { describe, it } from 'node:test';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
-import { snapshotListing, snapshotProving, snapshotTaking } from './command.ts';
+import { createFakeApi, type FakeApi, NAMESPACE, runAs } from '../user.fixture.ts';
+import { snapshotListCommand, snapshotProveCommand, snapshotTakeCommand } from './command.ts';
 
 const s3 = { endpoint: 'https://s3.example.org', bucket: 'etcd', credentialsSecretRef: { name: 's3' } };
 const TAKEN = '2026-01-01T00:10:00Z';
 
-const withCluster = (backup?: Record<string, string | object>): Place => {
-  const place = openPlace();
-  place.store.put(resources.etcdclusters, {
+const withCluster = (backup?: Record<string, string | object>): FakeApi => {
+  const api = createFakeApi();
+  api.store.put(resources.etcdclusters, {
     metadata: { name: 'demo', namespace: NAMESPACE },
     spec: JSON.parse(JSON.stringify({ version: '3.6.16', backup })),
   });
-  return place;
+  return api;
 };
 
-const put = (place: Place, name: string, status: EtcdSnapshotStatus, more: Record<string, string> = {}): void => {
-  place.store.put(resources.etcdsnapshots, {
+const put = (api: FakeApi, name: string, status: EtcdSnapshotStatus, more: Record<string, string> = {}): void => {
+  api.store.put(resources.etcdsnapshots, {
     metadata: { name, namespace: NAMESPACE, creationTimestamp: TAKEN, ...more },
     spec: { clusterRef: { name: 'demo' }, destination: { s3 } },
     status: JSON.parse(JSON.stringify(status)),
   });
 };
 
-const get = ({ store }: Place, name: string) =>
+const get = ({ store }: FakeApi, name: string) =>
   store.get({ resource: resources.etcdsnapshots, namespace: NAMESPACE, name }) as unknown as EtcdSnapshot | undefined;
 
 const complete: EtcdSnapshotStatus = {
@@ -44,49 +44,53 @@ const failed = (type: 'Ready' | 'Proven', reason: string, message: string) => ({
 
 describe('kubectl etcd snapshot take', () => {
   it("uses the schedule's destination, which includes policy defaults, and waits for completion", async () => {
-    const place = withCluster({ schedule: '@daily', destination: { pvc: { claimName: 'in-the-claim' } } });
-    place.store.put(resources.etcdsnapshotschedules, {
+    const api = withCluster({ schedule: '@daily', destination: { pvc: { claimName: 'in-the-claim' } } });
+    api.store.put(resources.etcdsnapshotschedules, {
       metadata: { name: 'demo', namespace: NAMESPACE },
       spec: { clusterRef: { name: 'demo' }, schedule: '@daily', destination: { s3 } },
     });
-    const { code, said } = await runAs(
-      place,
-      snapshotTaking,
+    const { code, output: printed } = await runAs(
+      api,
+      snapshotTakeCommand,
       { name: 'demo', rest: ['before'] },
-      { meanwhile: [() => put(place, 'before', complete)] },
+      { whileWaiting: [() => put(api, 'before', complete)] },
     );
-    assert.equal(code, 0, said);
-    assert.match(said, /storing it in bucket etcd at https:\/\/s3\.example\.org/);
-    assert.match(said, /Snapshot before is complete, 1\.3 GiB\. It contains everything up to revision 42\./);
+    assert.equal(code, 0, printed);
+    assert.match(printed, /storing it in bucket etcd at https:\/\/s3\.example\.org/);
+    assert.match(printed, /Snapshot before is complete, 1\.3 GiB\. It contains everything up to revision 42\./);
   });
 
   it('waits for an existing EtcdSnapshot instead of creating another, and reports its failure', async () => {
-    const place = withCluster();
-    put(place, 'before', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
-    const { code, said } = await runAs(place, snapshotTaking, { name: 'demo', rest: ['before'] });
-    assert.deepEqual([code, said.trim()], [2, 'Snapshot before failed. StoreFull: enlarge it']);
+    const api = withCluster();
+    put(api, 'before', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
+    const { code, output: printed } = await runAs(api, snapshotTakeCommand, { name: 'demo', rest: ['before'] });
+    assert.deepEqual([code, printed.trim()], [2, 'Snapshot before failed. StoreFull: enlarge it']);
   });
 
   it('requires a destination, and accepts one from --pvc or --beside', async () => {
-    const place = withCluster();
-    await assert.rejects(runAs(place, snapshotTaking, { name: 'demo' }), /demo has no spec\.backup.*--pvc/);
-    const { said } = await runAs(place, snapshotTaking, { name: 'demo', rest: ['one'], options: { pvc: 'backups' } });
-    assert.match(said, /storing it in volume backups/);
-    assert.deepEqual(get(place, 'one')?.spec.destination, { pvc: { claimName: 'backups' } });
-    put(place, 'old', complete);
-    await runAs(place, snapshotTaking, { name: 'demo', rest: ['two'], options: { beside: 'old' } });
-    assert.deepEqual(get(place, 'two')?.spec.destination, { s3 });
+    const api = withCluster();
+    await assert.rejects(runAs(api, snapshotTakeCommand, { name: 'demo' }), /demo has no spec\.backup.*--pvc/);
+    const { output: printed } = await runAs(api, snapshotTakeCommand, {
+      name: 'demo',
+      rest: ['one'],
+      options: { pvc: 'backups' },
+    });
+    assert.match(printed, /storing it in volume backups/);
+    assert.deepEqual(get(api, 'one')?.spec.destination, { pvc: { claimName: 'backups' } });
+    put(api, 'old', complete);
+    await runAs(api, snapshotTakeCommand, { name: 'demo', rest: ['two'], options: { beside: 'old' } });
+    assert.deepEqual(get(api, 'two')?.spec.destination, { s3 });
   });
 
   it('exits with 1 if it is interrupted before the snapshot completes', async () => {
-    const place = withCluster();
-    const { code, said } = await runAs(
-      place,
-      snapshotTaking,
+    const api = withCluster();
+    const { code, output: printed } = await runAs(
+      api,
+      snapshotTakeCommand,
       { name: 'demo', options: { pvc: 'backups' } },
       { output: 'json' },
     );
-    const { stage, snapshot } = JSON.parse(said);
+    const { stage, snapshot } = JSON.parse(printed);
     assert.deepEqual([code, stage, snapshot.name], [1, 'Running', 'demo-20260101-003000']);
   });
 });
@@ -95,57 +99,65 @@ describe('kubectl etcd snapshot prove', () => {
   const proof = { reason: 'SnapshotProven', time: '2026-01-01T00:30:00Z', startTime: '2026-01-01T00:29:50Z' };
 
   it('requests a restore test and ignores the result of an earlier one', async () => {
-    const place = withCluster();
+    const api = withCluster();
     const old = { ...proof, request: 'schedule', result: 'Failed' as const, reason: 'SnapshotDiffers' };
-    put(place, 'before', { ...complete, proof: old });
-    const asked = (): string => get(place, 'before')?.metadata.annotations?.[ANNOTATIONS.prove] ?? '';
-    const { code, said } = await runAs(
-      place,
-      snapshotProving,
+    put(api, 'before', { ...complete, proof: old });
+    const requestID = (): string => get(api, 'before')?.metadata.annotations?.[ANNOTATIONS.prove] ?? '';
+    const { code, output: printed } = await runAs(
+      api,
+      snapshotProveCommand,
       { name: 'before' },
       {
-        meanwhile: [
+        whileWaiting: [
           () =>
-            put(place, 'before', { ...complete, proof: { ...proof, request: asked(), result: 'Passed', keys: '7' } }),
+            put(api, 'before', { ...complete, proof: { ...proof, request: requestID(), result: 'Passed', keys: '7' } }),
         ],
       },
     );
-    assert.equal(code, 0, said);
-    assert.match(said, /can be restored.*7 keys.*The restore test took 10 s/);
-    assert.doesNotMatch(said, /SnapshotDiffers/);
+    assert.equal(code, 0, printed);
+    assert.match(printed, /can be restored.*7 keys.*The restore test took 10 s/);
+    assert.doesNotMatch(printed, /SnapshotDiffers/);
   });
 
   it('does not report an inconclusive restore test as passed', async () => {
-    const place = withCluster();
-    put(place, 'before', complete);
-    const asked = (): string => get(place, 'before')?.metadata.annotations?.[ANNOTATIONS.prove] ?? '';
+    const api = withCluster();
+    put(api, 'before', complete);
+    const requestID = (): string => get(api, 'before')?.metadata.annotations?.[ANNOTATIONS.prove] ?? '';
     const blocked = () =>
-      put(place, 'before', {
+      put(api, 'before', {
         ...complete,
-        proof: { ...proof, request: asked(), result: 'Blocked', reason: 'StoreUnreachable', message: 'no answer' },
+        proof: { ...proof, request: requestID(), result: 'Blocked', reason: 'StoreUnreachable', message: 'no answer' },
       });
-    const { code, said } = await runAs(place, snapshotProving, { name: 'before' }, { meanwhile: [blocked] });
+    const { code, output: printed } = await runAs(
+      api,
+      snapshotProveCommand,
+      { name: 'before' },
+      { whileWaiting: [blocked] },
+    );
     assert.equal(code, 2);
-    assert.match(said, /Could not determine whether snapshot before can be restored\. StoreUnreachable: no answer/);
+    assert.match(printed, /Could not determine whether snapshot before can be restored\. StoreUnreachable: no answer/);
   });
 });
 
 describe('kubectl etcd snapshot list', () => {
   it('lists the newest first, and exits with 2 if that one is unusable', async () => {
-    const place = withCluster();
-    put(place, 'old', complete, { creationTimestamp: '2026-01-01T00:00:00Z' });
-    assert.equal((await runAs(place, snapshotListing, { name: 'demo' })).code, 0);
-    put(place, 'new', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
-    const { code, said } = await runAs(place, snapshotListing, { name: 'demo' });
+    const api = withCluster();
+    put(api, 'old', complete, { creationTimestamp: '2026-01-01T00:00:00Z' });
+    assert.equal((await runAs(api, snapshotListCommand, { name: 'demo' })).code, 0);
+    put(api, 'new', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
+    const { code, output: printed } = await runAs(api, snapshotListCommand, { name: 'demo' });
     assert.equal(code, 2);
-    assert.match(said, /new +failed.*\nold +complete +20 min ago +42 +1\.3 GiB +none/);
-    assert.match(said, /new: StoreFull.*: enlarge it/);
+    assert.match(printed, /new +failed.*\nold +complete +20 min ago +42 +1\.3 GiB +none/);
+    assert.match(printed, /new: StoreFull.*: enlarge it/);
   });
 
   it('distinguishes a cluster without snapshots from one that does not exist', async () => {
-    const place = withCluster();
-    const { code, said } = await runAs(place, snapshotListing, { name: 'demo' });
-    assert.deepEqual([code, said.trim()], [2, 'demo has no snapshots. To take one: kubectl etcd snapshot take demo']);
-    await assert.rejects(runAs(place, snapshotListing, { name: 'dmeo' }), /has no EtcdCluster dmeo/);
+    const api = withCluster();
+    const { code, output: printed } = await runAs(api, snapshotListCommand, { name: 'demo' });
+    assert.deepEqual(
+      [code, printed.trim()],
+      [2, 'demo has no snapshots. To take one: kubectl etcd snapshot take demo'],
+    );
+    await assert.rejects(runAs(api, snapshotListCommand, { name: 'dmeo' }), /has no EtcdCluster dmeo/);
   });
 });

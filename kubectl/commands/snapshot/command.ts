@@ -3,44 +3,44 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readAll, readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readAll, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import {
-  destinationOf,
-  listCode,
-  newName,
+  buildSnapshotList,
+  formatDestination,
+  listExitCode,
   newSnapshot,
-  openProof,
-  placeOf,
-  provingOf,
-  readyFor,
+  pendingProofRequest,
+  proofProgress,
+  readyTask,
   type SnapshotList,
   type SnapshotTask,
-  snapshotList,
-  takingOf,
+  selectDestination,
+  snapshotProgress,
+  timestampedName,
 } from './model.ts';
 import { snapshotsText } from './text.ts';
 
 const kind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
 
-export const snapshotNamed = async (ctx: CommandContext, name: string): Promise<Stored<EtcdSnapshot>> => {
+export const readSnapshot = async (ctx: CommandContext, name: string): Promise<Stored<EtcdSnapshot>> => {
   const connection = await ctx.connect();
   const { kube, namespace, kubectl } = connection;
-  const found = await kube.get({ resource: kind, namespace, name }, readerOf(connection, ctx));
+  const found = await kube.get({ resource: kind, namespace, name }, createReader(connection, ctx));
   if (found !== undefined) return found;
-  throw new Problem(
+  throw new CommandError(
     `Namespace ${namespace} has no EtcdSnapshot ${name}. To list the snapshots: ${kubectl('etcd snapshot list')}`,
   );
 };
 
-export const snapshotListing: Command = {
+export const snapshotListCommand: Command = {
   name: 'snapshot list',
   summary: 'List snapshots and the results of their restore tests',
-  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit to list the snapshots of all clusters)' },
-  options: [{ flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' }],
-  more: `
+  argument: { name: '[name]', description: 'Name of the EtcdCluster (omit to list the snapshots of all clusters)' },
+  options: [{ flags: '-w, --watch', description: 'Refresh every two seconds until interrupted' }],
+  helpFooter: `
 Exit codes:
   0  The latest snapshot of every cluster is usable
   1  The state could not be determined
@@ -49,81 +49,84 @@ Exit codes:
     report: async (ctx, { name }) => {
       const connection = await ctx.connect();
       const { namespace } = connection;
-      const reader = readerOf(connection, ctx);
-      const found = snapshotList(await readAll(reader, kind, namespace), namespace, name, ctx.now());
+      const reader = createReader(connection, ctx);
+      const found = buildSnapshotList(await readAll(reader, kind, namespace), namespace, name, ctx.now());
       // An empty list may mean a mistyped name, which must not be reported as a cluster without backups.
       if (name !== undefined && found.items.length === 0) await readCluster(reader, namespace, name, ctx.now);
       return found;
     },
     text: async (page, report, ctx) => snapshotsText(page, report, (await ctx.connect()).kubectl),
-    exitCode: listCode,
+    exitCode: listExitCode,
   }),
 };
 
-export const snapshotTaking: Command = {
+export const snapshotTakeCommand: Command = {
   name: 'snapshot take',
   summary: 'Take a snapshot and wait until it is stored',
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   second: {
     name: '[snapshot]',
-    what: 'Name of the EtcdSnapshot to create (defaults to the cluster name and a timestamp)',
+    description: 'Name of the EtcdSnapshot to create (defaults to the cluster name and a timestamp)',
     names: 'new',
   },
   options: [
     {
       flags: '--pvc <name>',
-      what: 'Store the snapshot on this PersistentVolumeClaim instead of the spec.backup destination',
+      description: 'Store the snapshot on this PersistentVolumeClaim instead of the spec.backup destination',
     },
-    { flags: '--beside <snapshot>', what: 'Store the snapshot in the same destination as this EtcdSnapshot' },
+    { flags: '--beside <snapshot>', description: 'Store the snapshot in the same destination as this EtcdSnapshot' },
   ],
-  more: `
+  helpFooter: `
 If the EtcdSnapshot already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
     prepare: async (ctx, { name: cluster = '', rest, options }) => {
       const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const reader = readerOf(connection, ctx);
+      const reader = createReader(connection, ctx);
       const observed = await readCluster(reader, namespace, cluster, ctx.now);
-      const name = rest[0] ?? newName(cluster, ctx.now());
-      const look = async (): Promise<SnapshotTask> => takingOf(namespace, await snapshotNamed(ctx, name));
+      const name = rest[0] ?? timestampedName(cluster, ctx.now());
+      const poll = async (): Promise<SnapshotTask> => snapshotProgress(namespace, await readSnapshot(ctx, name));
       const existing = ifKnown(observed.snapshots)?.find(({ metadata }) => metadata.name === name);
       if (existing !== undefined) {
-        return { report: takingOf(namespace, existing), look, begin: async () => {} };
+        return { report: snapshotProgress(namespace, existing), poll, submit: async () => {} };
       }
       const { pvc, beside } = options as { pvc?: string; beside?: string };
       const backup = ifKnown(observed.etcdCluster)?.spec.backup;
-      const destination = destinationOf(cluster, {
+      const destination = selectDestination(cluster, {
         pvc,
-        beside: beside === undefined ? undefined : await snapshotNamed(ctx, beside),
+        beside: beside === undefined ? undefined : await readSnapshot(ctx, beside),
         schedules: await readAll(reader, resources.etcdsnapshotschedules, namespace).catch((error: unknown) => {
           // Without permission to list schedules, fall back to the destination in spec.backup.
-          if (error instanceof Problem && backup !== undefined) return [];
+          if (error instanceof CommandError && backup !== undefined) return [];
           throw error;
         }),
         backup,
       });
       if (destination === undefined) {
-        throw new Problem(
+        throw new CommandError(
           `${cluster} has no spec.backup, so the snapshot has no destination. Specify a volume with --pvc or an existing EtcdSnapshot with --beside. See docs/guides/backup.md`,
         );
       }
       return {
-        report: readyFor(namespace, `Taking snapshot ${name} of ${cluster} and storing it in ${placeOf(destination)}`),
-        begin: async () => {
+        report: readyTask(
+          namespace,
+          `Taking snapshot ${name} of ${cluster} and storing it in ${formatDestination(destination)}`,
+        ),
+        submit: async () => {
           await kube.create(kind, newSnapshot(name, namespace, cluster, destination), reader);
         },
-        look,
+        poll,
       };
     },
   }),
 };
 
-export const snapshotProving: Command = {
+export const snapshotProveCommand: Command = {
   name: 'snapshot prove',
   summary: 'Test a snapshot by restoring it into a temporary etcd',
-  argument: { name: '<snapshot>', what: 'Name of the EtcdSnapshot', names: 'snapshots' },
-  more: `
+  argument: { name: '<snapshot>', description: 'Name of the EtcdSnapshot', names: 'snapshots' },
+  helpFooter: `
 Running clusters are not affected. If a restore test of this snapshot is already
 in progress, the command only waits for it.
 ${TASK_CODES_TEXT}`,
@@ -131,28 +134,28 @@ ${TASK_CODES_TEXT}`,
     prepare: async (ctx, { name = '' }) => {
       const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const snapshot = await snapshotNamed(ctx, name);
-      const open = openProof(snapshot);
+      const snapshot = await readSnapshot(ctx, name);
+      const open = pendingProofRequest(snapshot);
       const request = open ?? new Date(ctx.now()).toISOString();
       if (snapshot.status?.phase !== 'Complete') {
-        throw new Problem(
-          `Snapshot ${name} is not complete, so it cannot be tested. ${takingOf(namespace, snapshot).says}`,
+        throw new CommandError(
+          `Snapshot ${name} is not complete, so it cannot be tested. ${snapshotProgress(namespace, snapshot).says}`,
         );
       }
       return {
         report:
           open === undefined
-            ? readyFor(namespace, `Restoring snapshot ${name} into a temporary etcd to verify its data`, snapshot)
-            : provingOf(namespace, snapshot, open),
-        begin: async () => {
+            ? readyTask(namespace, `Restoring snapshot ${name} into a temporary etcd to verify its data`, snapshot)
+            : proofProgress(namespace, snapshot, open),
+        submit: async () => {
           const annotations = { [ANNOTATIONS.prove]: request };
           await kube.mergePatch(
             { resource: kind, namespace, name },
             { metadata: { annotations } },
-            readerOf(connection, ctx),
+            createReader(connection, ctx),
           );
         },
-        look: async () => provingOf(namespace, await snapshotNamed(ctx, name), request),
+        poll: async () => proofProgress(namespace, await readSnapshot(ctx, name), request),
       };
     },
   }),

@@ -4,24 +4,24 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { checkedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
+import { streamVerifiedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, runAs } from '../user.fixture.ts';
+import { createFakeApi, NAMESPACE, runAs } from '../user.fixture.ts';
 import { snapshotDownload } from './download.ts';
 
 const digest = (data: Buffer): Buffer => createHash('sha256').update(data).digest();
 const databaseOf = (letter: string): Buffer[] => [Buffer.alloc(4096, letter), digest(Buffer.alloc(4096, letter))];
 const TAKEN = Buffer.concat(databaseOf('a'));
 
-const placeWith = (destination: Record<string, Record<string, string>>, uri: string) => {
-  const place = openPlace();
+const apiWithSnapshot = (destination: Record<string, Record<string, string>>, uri: string) => {
+  const api = createFakeApi();
   const artifact = { uri, checksum: `sha256:${digest(TAKEN).toString('hex')}` };
-  place.store.put(resources.etcdsnapshots, {
+  api.store.put(resources.etcdsnapshots, {
     metadata: { name: 'last', namespace: NAMESPACE },
     spec: { clusterRef: { name: 'demo' }, destination },
     status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact },
   });
-  return place;
+  return api;
 };
 
 /** `arriving` is the number of chunks that the connection delivers before it closes without an error. */
@@ -29,22 +29,24 @@ const download = async (
   stored: readonly Buffer[],
   arriving = Number.POSITIVE_INFINITY,
 ): Promise<Uint8Array | undefined> => {
-  const place = placeWith({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
-  const pods = () => place.store.list(resources.pods);
+  const api = apiWithSnapshot({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
+  const pods = () => api.store.list(resources.pods);
   const start = async (): Promise<void> => {
-    for (const pod of pods()) place.store.put(resources.pods, { ...pod, status: { phase: 'Running' } });
+    for (const pod of pods()) api.store.put(resources.pods, { ...pod, status: { phase: 'Running' } });
   };
   const sent = (): Readable => {
     const order = JSON.parse((pods()[0] as Pod).spec?.containers[0]?.env?.[0]?.value ?? '');
-    return Readable.from(checkedSnapshot(order, { read: () => Readable.from(stored), uri: String })).take(arriving);
+    return Readable.from(streamVerifiedSnapshot(order, { read: () => Readable.from(stored), uri: String })).take(
+      arriving,
+    );
   };
   const files = new Map<string, Uint8Array>();
   try {
     await runAs(
-      place,
+      api,
       snapshotDownload,
       { name: 'last' },
-      { meanwhile: start, sent, saved: (name, content) => files.set(name, content) },
+      { whileWaiting: start, sent, saved: (name, content) => files.set(name, content) },
     );
     return files.get('last.db');
   } finally {
@@ -60,20 +62,20 @@ describe('kubectl etcd snapshot download', () => {
 
   it("uses the node's identity only with --node-identity", async () => {
     for (const nodeIdentity of [undefined, true]) {
-      const place = placeWith(
+      const api = apiWithSnapshot(
         { s3: { endpoint: 'https://s3.example.org', bucket: 'backups' } },
         's3://backups/last.db',
       );
-      let made = '';
+      let createdPods = '';
       const meanwhile = (): Promise<void> => {
-        made = JSON.stringify(place.store.list(resources.pods));
+        createdPods = JSON.stringify(api.store.list(resources.pods));
         return Promise.reject(new Error('the Pod was created'));
       };
       await assert.rejects(
-        runAs(place, snapshotDownload, { name: 'last', options: { nodeIdentity } }, { meanwhile }),
+        runAs(api, snapshotDownload, { name: 'last', options: { nodeIdentity } }, { whileWaiting: meanwhile }),
         /the Pod was created/,
       );
-      assert.equal(made.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
+      assert.equal(createdPods.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
     }
   });
 

@@ -1,18 +1,18 @@
 /** `kubectl etcd snapshot download`: saves a stored snapshot to a local file that `etcdutl` can read. */
 import { randomBytes } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { nameEnding } from '../../../api/names.ts';
+import { withNameSuffix } from '../../../api/names.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
-import { execIn, runInOwnPod } from '../../cli/own-pod.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readAll, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readAll } from '../../cli/read.ts';
+import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { labelled, sections } from '../../util/terminal.ts';
-import { snapshotNamed } from './command.ts';
+import { readSnapshot } from './command.ts';
 
 type Saved = { readonly file: string; readonly sizeBytes: number; readonly sha256: string };
 
@@ -22,7 +22,7 @@ export type SnapshotDownload = Saved & {
   readonly name: string;
 };
 
-const podFor = async (
+const buildDownloadPod = async (
   ctx: CommandContext,
   name: string,
   given: string | undefined,
@@ -30,33 +30,37 @@ const podFor = async (
 ): Promise<Pod> => {
   const connection = await ctx.connect();
   const { namespace, kubectl } = connection;
-  const snapshot = await snapshotNamed(ctx, name);
-  const members = await readAll(readerOf(connection, ctx), resources.etcdmembers as Resource<EtcdMember>, namespace);
+  const snapshot = await readSnapshot(ctx, name);
+  const members = await readAll(
+    createReader(connection, ctx),
+    resources.etcdmembers as Resource<EtcdMember>,
+    namespace,
+  );
   const member = members.find(({ spec }) => spec.clusterName === snapshot.spec.clusterRef.name);
   const image = given ?? snapshot.status?.agentImage ?? '';
   const { downloadPod } = await import('../../lazy.ts');
-  const own = nameEnding(name, `-download-${randomBytes(3).toString('hex')}`);
+  const own = withNameSuffix(name, `-download-${randomBytes(3).toString('hex')}`);
   const pod = downloadPod(snapshot, own, { image, nodeIdentity }, member?.spec.template.spec);
   if (pod === undefined) {
-    throw new Problem(
+    throw new CommandError(
       `Snapshot ${name} is not complete, or is being deleted. To list the snapshots: ${kubectl('etcd snapshot list')}`,
     );
   }
   if (image !== '') return pod;
-  throw new Problem(
+  throw new CommandError(
     `EtcdSnapshot ${name} does not record the operator image. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
   );
 };
 
 /** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
 const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise<Saved> => {
-  const { DatabaseDamaged, SENDING, verifiedDatabase } = await import('../../lazy.ts');
+  const { DatabaseDamaged, SEND_EXEC, verifyDatabaseStream } = await import('../../lazy.ts');
   const { stream } = await ctx.connect();
-  const database = verifiedDatabase(stream(execIn(pod, SENDING.container, false, SENDING.command)));
+  const database = verifyDatabaseStream(stream(execArgs(pod, SEND_EXEC.container, false, SEND_EXEC.command)));
   const file = await ctx.save(path, database.bytes).catch((error: Error) => {
     const why =
       error instanceof DatabaseDamaged ? 'The download was incomplete. Run the command again.' : error.message;
-    throw new Problem(`No file was written. ${why}`);
+    throw new CommandError(`No file was written. ${why}`);
   });
   const { sizeBytes, sha256 } = database.summary();
   return { file, sizeBytes: Number(sizeBytes), sha256 };
@@ -65,26 +69,29 @@ const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise
 export const snapshotDownload: Command = {
   name: 'snapshot download',
   summary: 'Download a snapshot to a local file, verified and decrypted',
-  argument: { name: '<snapshot>', what: 'Name of the EtcdSnapshot', names: 'snapshots' },
-  second: { name: '[file]', what: 'File to create (defaults to the snapshot name with .db)', names: 'new' },
+  argument: { name: '<snapshot>', description: 'Name of the EtcdSnapshot', names: 'snapshots' },
+  second: { name: '[file]', description: 'File to create (defaults to the snapshot name with .db)', names: 'new' },
   options: [
-    { flags: '--image <image>', what: 'Operator image to use if status.agentImage can no longer be pulled' },
+    { flags: '--image <image>', description: 'Operator image to use if status.agentImage can no longer be pulled' },
     // Opt-in, because a tenant chooses the store and would see the node's token in every request.
-    { flags: '--node-identity', what: "Authenticate with the node's cloud identity (only for a store that you trust)" },
+    {
+      flags: '--node-identity',
+      description: "Authenticate with the node's cloud identity (only for a store that you trust)",
+    },
   ],
-  more: `
+  helpFooter: `
 Running clusters are not affected.
 Exits with 0 once the file is written and verified, and with 1 otherwise.`,
   run: reporting<SnapshotDownload>({
     report: async (ctx, { name = '', rest, options }) => {
-      const pod = await podFor(ctx, name, options.image as string | undefined, options.nodeIdentity === true);
+      const pod = await buildDownloadPod(ctx, name, options.image as string | undefined, options.nodeIdentity === true);
       const why = 'Downloading needs a temporary Pod to read from the store.';
-      const saved = await runInOwnPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
+      const saved = await runInTemporaryPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };
     },
     text: (page, { file, name, sizeBytes, sha256 }) =>
       sections(
-        [`Saved snapshot ${name} to ${file} (${bytes(sizeBytes)}). Checksum verified.`],
+        [`Saved snapshot ${name} to ${file} (${formatBytes(sizeBytes)}). Checksum verified.`],
         [
           ...labelled(page, 'SHA-256', [sha256]),
           ...labelled(page, 'Warning', ['The file contains all keys and values, unencrypted.']),

@@ -2,14 +2,14 @@
  * Builds the results of `snapshot list`, `take` and `prove`. Scripts parse these objects; see {@link OUTPUT_VERSION}.
  */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { ANNOTATIONS, API_VERSION, MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
-import { type Stage, type Staged, WAITS } from '../../advice/progress.ts';
+import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { duration } from '../../util/terminal.ts';
@@ -46,12 +46,12 @@ export type SnapshotList = {
   readonly items: readonly SnapshotInfo[];
 };
 
-const conditionIn = ({ status }: EtcdSnapshot, type: string) =>
+const findCondition = ({ status }: EtcdSnapshot, type: string) =>
   status?.conditions?.find((condition) => condition.type === type);
 
-const problemOf = (snapshot: EtcdSnapshot): Cause | undefined => {
-  const ready = conditionIn(snapshot, 'Ready');
-  const proven = conditionIn(snapshot, 'Proven');
+const snapshotProblem = (snapshot: EtcdSnapshot): Cause | undefined => {
+  const ready = findCondition(snapshot, 'Ready');
+  const proven = findCondition(snapshot, 'Proven');
   const bad = ready?.status === 'False' && ready.reason !== 'SnapshotRunning' ? ready : undefined;
   const found = bad ?? (proven?.status === 'False' ? proven : undefined);
   return found === undefined ? undefined : causeOf(found);
@@ -74,14 +74,14 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
     encrypted: spec.destination.encryption !== undefined,
     ...present({
       proof: proof === undefined ? undefined : { result: proof.result, time: proof.time },
-      problem: problemOf(snapshot),
+      problem: snapshotProblem(snapshot),
     }),
   };
 };
 
-const beganAt = ({ metadata }: EtcdSnapshot): number => Date.parse(metadata.creationTimestamp ?? '');
+const createdAt = ({ metadata }: EtcdSnapshot): number => Date.parse(metadata.creationTimestamp ?? '');
 
-export const snapshotList = (
+export const buildSnapshotList = (
   snapshots: readonly EtcdSnapshot[],
   namespace: string,
   cluster: string | undefined,
@@ -94,25 +94,25 @@ export const snapshotList = (
   ...present({ cluster }),
   items: snapshots
     .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
-    .toSorted((a, b) => beganAt(b) - beganAt(a))
+    .toSorted((a, b) => createdAt(b) - createdAt(a))
     .map(snapshotInfo),
 });
 
 /** Whether the snapshot is complete and has not failed a restore test. */
-export const isGood = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';
+export const isUsable = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';
 
 /** Exits with 0 only if every cluster has a finished snapshot and the latest one is usable. */
-export const listCode = ({ items, cluster }: SnapshotList): ExitCode => {
+export const listExitCode = ({ items, cluster }: SnapshotList): ExitCode => {
   const ended = items.filter(({ phase }) => phase === 'Complete' || phase === 'Failed');
   const clusters = new Set(cluster === undefined ? items.map((one) => one.cluster) : [cluster]);
   const isSafe = (name: string): boolean => {
     const last = ended.find((one) => one.cluster === name);
-    return last !== undefined && isGood(last);
+    return last !== undefined && isUsable(last);
   };
   return [...clusters].every(isSafe) ? 0 : 2;
 };
 
-export type SnapshotTask = Staged & {
+export type SnapshotTask = TaskProgress & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'SnapshotTask';
   readonly namespace: string;
@@ -120,7 +120,7 @@ export type SnapshotTask = Staged & {
   readonly snapshot?: SnapshotInfo;
 };
 
-const taskOf = (namespace: string, stage: Stage, says: string, snapshot?: EtcdSnapshot): SnapshotTask => ({
+const buildTask = (namespace: string, stage: TaskStage, says: string, snapshot?: EtcdSnapshot): SnapshotTask => ({
   apiVersion: OUTPUT_VERSION,
   kind: 'SnapshotTask',
   namespace,
@@ -129,51 +129,56 @@ const taskOf = (namespace: string, stage: Stage, says: string, snapshot?: EtcdSn
   ...present({ snapshot: snapshot === undefined ? undefined : snapshotInfo(snapshot) }),
 });
 
-export const readyFor = (namespace: string, says: string, snapshot?: EtcdSnapshot): SnapshotTask =>
-  taskOf(namespace, 'Ready', says, snapshot);
+export const readyTask = (namespace: string, says: string, snapshot?: EtcdSnapshot): SnapshotTask =>
+  buildTask(namespace, 'Ready', says, snapshot);
 
 /** Formats a condition, as in `SnapshotRunning: the snapshot is being taken`. */
-const saidIn = (snapshot: EtcdSnapshot, type: string, otherwise: string): string => {
-  const found = conditionIn(snapshot, type);
+const formatCondition = (snapshot: EtcdSnapshot, type: string, otherwise: string): string => {
+  const found = findCondition(snapshot, type);
   return found === undefined ? otherwise : `${found.reason}: ${found.message ?? ''}`;
 };
 
 /** Reports the progress of a snapshot. */
-export const takingOf = (namespace: string, snapshot: EtcdSnapshot): SnapshotTask => {
+export const snapshotProgress = (namespace: string, snapshot: EtcdSnapshot): SnapshotTask => {
   const { metadata, status = {} } = snapshot;
   const { phase, artifact, revision, member, duration: took, progress } = status;
   const name = metadata.name ?? '';
   if (phase === 'Complete') {
-    const size = artifact?.sizeBytes === undefined ? '' : `, ${bytes(artifact.sizeBytes)}`;
+    const size = artifact?.sizeBytes === undefined ? '' : `, ${formatBytes(artifact.sizeBytes)}`;
     const from = member === undefined ? '' : ` It was read from ${member}${took === undefined ? '' : ` in ${took}`}.`;
     const says = `Snapshot ${name} is complete${size}. It contains everything up to revision ${revision ?? '?'}.${from} It is stored at ${artifact?.uri ?? '?'}`;
-    return taskOf(namespace, 'Done', says, snapshot);
+    return buildTask(namespace, 'Done', says, snapshot);
   }
   if (phase === 'Failed') {
-    return taskOf(namespace, 'Failed', `Snapshot ${name} failed. ${saidIn(snapshot, 'Ready', '')}`, snapshot);
+    return buildTask(
+      namespace,
+      'Failed',
+      `Snapshot ${name} failed. ${formatCondition(snapshot, 'Ready', '')}`,
+      snapshot,
+    );
   }
   const read =
     progress?.bytes === undefined || progress.expectedBytes === undefined
       ? ''
-      : `. Read ${bytes(progress.bytes)} of about ${bytes(progress.expectedBytes)}`;
-  return taskOf(namespace, 'Running', `${saidIn(snapshot, 'Ready', WAITS)}${read}`, snapshot);
+      : `. Read ${formatBytes(progress.bytes)} of about ${formatBytes(progress.expectedBytes)}`;
+  return buildTask(namespace, 'Running', `${formatCondition(snapshot, 'Ready', WAITING_MESSAGE)}${read}`, snapshot);
 };
 
 /** The latest restore test request, if it has not finished. */
-export const openProof = ({ metadata, status }: EtcdSnapshot): string | undefined => {
+export const pendingProofRequest = ({ metadata, status }: EtcdSnapshot): string | undefined => {
   const request = metadata.annotations?.[ANNOTATIONS.prove];
   return request === undefined || request === status?.proof?.request ? undefined : request;
 };
 
 /** Reports the progress of the restore test identified by `request`. */
-export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: string): SnapshotTask => {
+export const proofProgress = (namespace: string, snapshot: EtcdSnapshot, request: string): SnapshotTask => {
   const name = snapshot.metadata.name ?? '';
   const proof = snapshot.status?.proof;
   if (proof?.request !== request) {
     // Until the operator picks up the request, the condition describes the previous test.
-    const proven = conditionIn(snapshot, 'Proven');
-    const says = proven?.status === 'Unknown' ? saidIn(snapshot, 'Proven', WAITS) : WAITS;
-    return taskOf(namespace, 'Running', says, snapshot);
+    const proven = findCondition(snapshot, 'Proven');
+    const says = proven?.status === 'Unknown' ? formatCondition(snapshot, 'Proven', WAITING_MESSAGE) : WAITING_MESSAGE;
+    return buildTask(namespace, 'Running', says, snapshot);
   }
   const why = `${proof.reason}: ${proof.message ?? ''}`;
   switch (proof.result) {
@@ -181,12 +186,12 @@ export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: st
       const took = Date.parse(proof.time) - Date.parse(proof.startTime ?? '');
       const long = Number.isNaN(took) ? '' : ` The restore test took ${duration(took)}.`;
       const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} served ${proof.keys ?? '?'} keys at revision ${proof.revision ?? '?'}, matching the data that was backed up.${long}`;
-      return taskOf(namespace, 'Done', says, snapshot);
+      return buildTask(namespace, 'Done', says, snapshot);
     }
     case 'Failed':
-      return taskOf(namespace, 'Failed', `Do not rely on snapshot ${name}. ${why}`, snapshot);
+      return buildTask(namespace, 'Failed', `Do not rely on snapshot ${name}. ${why}`, snapshot);
     case 'Blocked':
-      return taskOf(
+      return buildTask(
         namespace,
         'Failed',
         `Could not determine whether snapshot ${name} can be restored. ${why}`,
@@ -195,7 +200,7 @@ export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: st
   }
 };
 
-type Choice = {
+type DestinationSources = {
   readonly pvc?: string | undefined;
   readonly beside?: EtcdSnapshot | undefined;
   readonly schedules: readonly EtcdSnapshotSchedule[];
@@ -206,9 +211,9 @@ type Choice = {
  * Selects the destination of a new snapshot: the one that the user specifies, or else that of the scheduled snapshots.
  * The schedule takes precedence over spec.backup because it includes policy defaults.
  */
-export const destinationOf = (
+export const selectDestination = (
   cluster: string,
-  { pvc, beside, schedules, backup }: Choice,
+  { pvc, beside, schedules, backup }: DestinationSources,
 ): EtcdSnapshotDestination | undefined => {
   if (pvc !== undefined) return { pvc: { claimName: pvc } };
   if (beside !== undefined) return beside.spec.destination;
@@ -217,27 +222,27 @@ export const destinationOf = (
   return schedule?.spec.destination ?? backup?.destination;
 };
 
-const PLACES: { readonly [Kind in StoreKind]: (store: Stores[Kind]) => string } = {
+const STORE_FORMATTERS: { readonly [Kind in StoreKind]: (store: Stores[Kind]) => string } = {
   s3: ({ bucket, key, endpoint }) => `bucket ${bucket}${key === undefined ? '' : `/${key}`} at ${endpoint}`,
   pvc: ({ claimName }) => `volume ${claimName}`,
 };
 
 /** Describes a destination for display. */
-export const placeOf = (destination: Partial<Stores>): string => {
+export const formatDestination = (destination: Partial<Stores>): string => {
   const named = <Kind extends StoreKind>(kind: Kind): string[] => {
     const store = destination[kind];
-    return store === undefined ? [] : [PLACES[kind](store)];
+    return store === undefined ? [] : [STORE_FORMATTERS[kind](store)];
   };
-  const [place] = (Object.keys(PLACES) as StoreKind[]).flatMap(named);
-  return place ?? 'a store type that this version of kubectl-etcd does not support';
+  const [description] = (Object.keys(STORE_FORMATTERS) as StoreKind[]).flatMap(named);
+  return description ?? 'a store type that this version of kubectl-etcd does not support';
 };
 
 /** Formats a time for use in an object name, as in `20261222-043812`. */
-const stamp = (now: number): string =>
+const nameTimestamp = (now: number): string =>
   new Date(now).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
 
-export const newName = (cluster: string, now: number): string =>
-  nameEnding(cluster, `-${stamp(now)}`, MAX_SNAPSHOT_NAME_LENGTH);
+export const timestampedName = (cluster: string, now: number): string =>
+  withNameSuffix(cluster, `-${nameTimestamp(now)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 export const newSnapshot = (
   name: string,

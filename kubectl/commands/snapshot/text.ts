@@ -1,35 +1,35 @@
 /** Formats the output of `snapshot list`: which snapshots are usable, and what is wrong with the others. */
 
-import { bytes } from '../../../api/bytes.ts';
-import { inFull } from '../../cluster/status-text.ts';
+import { formatBytes } from '../../../api/bytes.ts';
+import { formatCause } from '../../cluster/status-text.ts';
 import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';
-import { isGood, type SnapshotInfo, type SnapshotList } from './model.ts';
+import { isUsable, type SnapshotInfo, type SnapshotList } from './model.ts';
 
-export const proofWords = ({ proof }: SnapshotInfo, now: number): string => {
+export const formatProof = ({ proof }: SnapshotInfo, now: number): string => {
   if (proof === undefined) return 'none';
-  const words = { Passed: 'passed', Failed: 'failed', Blocked: 'inconclusive' } as const;
-  return `${words[proof.result]} ${ago(now, proof.time) ?? '-'}`;
+  const labels = { Passed: 'passed', Failed: 'failed', Blocked: 'inconclusive' } as const;
+  return `${labels[proof.result]} ${ago(now, proof.time) ?? '-'}`;
 };
 
 const proofText = (one: SnapshotInfo, now: number): Cell => {
-  const text = proofWords(one, now);
+  const text = formatProof(one, now);
   return one.proof === undefined ? text : { text, tone: one.proof.result === 'Passed' ? 'good' : 'bad' };
 };
 
-export const PHASE_WORDS = {
+export const PHASE_LABELS = {
   Pending: 'waiting',
   Started: 'in progress',
   Complete: 'complete',
   Failed: 'failed',
 } as const;
 
-const rowOf = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
+const snapshotRow = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
   one.name,
   ...(isAll ? [one.cluster] : []),
-  { text: PHASE_WORDS[one.phase], tone: isGood(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
+  { text: PHASE_LABELS[one.phase], tone: isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
   ago(now, one.takenAt) ?? '-',
   one.revision ?? '-',
-  one.sizeBytes === undefined ? '-' : bytes(one.sizeBytes),
+  one.sizeBytes === undefined ? '-' : formatBytes(one.sizeBytes),
   proofText(one, now),
 ];
 
@@ -41,15 +41,15 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
   if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshots. ${take}`;
   const isAll = cluster === undefined;
   const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'TAKEN', 'REVISION', 'SIZE', 'RESTORE TEST'];
-  const good = items.find(isGood);
+  const good = items.find(isUsable);
   return sections(
     table(
       page,
       head,
-      items.map((one) => rowOf(one, now, isAll)),
+      items.map((one) => snapshotRow(one, now, isAll)),
     ),
     items.flatMap((one) =>
-      one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${inFull(now, one.problem)}`], 'warn'),
+      one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${formatCause(now, one.problem)}`], 'warn'),
     ),
     good === undefined
       ? [`None of these snapshots is usable. ${take}`]

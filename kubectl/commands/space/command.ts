@@ -1,17 +1,17 @@
 /** `kubectl etcd space`: shows database usage and writes by key prefix. */
 
 import { type Command, reporting } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readCluster, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readCluster } from '../../cli/read.ts';
 import { ifKnown } from '../../cluster/observed.ts';
-import { type ClusterSpace, spaceOf } from './model.ts';
+import { buildSpaceReport, type ClusterSpace } from './model.ts';
 import { spaceText } from './text.ts';
 
 export const space: Command = {
   name: 'space',
   summary: 'Show database usage and writes by key prefix',
-  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
-  more: `
+  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  helpFooter: `
 The figures come from the latest snapshot that was measured in a restore test,
 so no member is queried.
 
@@ -22,11 +22,17 @@ Exit codes:
     report: async (ctx, { name = '' }) => {
       const connection = await ctx.connect();
       const { namespace, kubectl } = connection;
-      const { etcdCluster, snapshots, now } = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
-      if (!snapshots.known) throw new Problem(`The snapshots of ${name} cannot be read: ${snapshots.missing.why}.`);
-      const found = spaceOf({ name, namespace, now }, snapshots.value, ifKnown(etcdCluster));
+      const { etcdCluster, snapshots, now } = await readCluster(
+        createReader(connection, ctx),
+        namespace,
+        name,
+        ctx.now,
+      );
+      if (!snapshots.known)
+        throw new CommandError(`The snapshots of ${name} cannot be read: ${snapshots.missing.why}.`);
+      const found = buildSpaceReport({ name, namespace, now }, snapshots.value, ifKnown(etcdCluster));
       if (!('missing' in found)) return found;
-      throw new Problem(
+      throw new CommandError(
         `Key usage is measured during restore tests, and no snapshot of ${name} has been measured yet. Run the following, then kubectl etcd space again: ${found.missing.map((rest) => kubectl(rest)).join(' && ')}`,
       );
     },

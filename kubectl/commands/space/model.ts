@@ -28,7 +28,7 @@ const newestFirst = (snapshots: readonly EtcdSnapshot[]): readonly EtcdSnapshot[
     .toSorted((a, b) => Date.parse(takenAt(b)) - Date.parse(takenAt(a)));
 
 /** Uses the newest measured snapshot. If there is none, `missing` holds the kubectl arguments that produce one. */
-export const spaceOf = (
+export const buildSpaceReport = (
   { name, namespace, now }: { readonly name: string; readonly namespace: string; readonly now: number },
   snapshots: readonly EtcdSnapshot[],
   etcdCluster: EtcdCluster | undefined,

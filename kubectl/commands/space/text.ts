@@ -1,13 +1,13 @@
 /** Formats the output of `space`. */
 
-import { bytes } from '../../../api/bytes.ts';
-import { ago, type Page, paint, sections, table, wrap } from '../../util/terminal.ts';
+import { formatBytes } from '../../../api/bytes.ts';
+import { ago, colourize, type Page, sections, table, wrap } from '../../util/terminal.ts';
 import type { ClusterSpace } from './model.ts';
 
 export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, prefixes }: ClusterSpace): string =>
   sections(
     wrap(
-      `The keys of ${name} used ${bytes(sizeBytes)} when snapshot ${snapshot} was taken, ${ago(Date.parse(at), takenAt) ?? 'some time ago'}.`,
+      `The keys of ${name} used ${formatBytes(sizeBytes)} when snapshot ${snapshot} was taken, ${ago(Date.parse(at), takenAt) ?? 'some time ago'}.`,
       page.width,
     ),
     table(
@@ -15,7 +15,7 @@ export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, 
       ['SHARE', 'SIZE', 'KEYS', 'WRITES', 'PREFIX'],
       prefixes.map((one) => [
         `${Math.round((100 * one.sizeBytes) / Math.max(sizeBytes, 1))}%`,
-        bytes(one.sizeBytes),
+        formatBytes(one.sizeBytes),
         String(one.keys),
         String(one.writes),
         one.prefix === '' ? 'all others, and keys without a slash' : one.prefix,
@@ -24,5 +24,5 @@ export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, 
     wrap(
       'WRITES counts the writes to these keys since each was created. Old revisions also use space until they are compacted.',
       page.width,
-    ).map((line) => paint(page, 'dim', line)),
+    ).map((line) => colourize(page, 'dim', line)),
   );

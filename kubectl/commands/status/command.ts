@@ -1,11 +1,11 @@
 /** `kubectl etcd status`: lists clusters, least healthy first, or shows one cluster in detail. */
 
 import { type Command, reporting } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readClaims, readCluster, readDeleted, readerOf } from '../../cli/read.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readCluster, readDeleted, readEtcdClusters } from '../../cli/read.ts';
 import { EXIT_CODES, type State } from '../../cluster/health.ts';
-import { type ClusterStatusList, overviewOf } from '../../cluster/overview.ts';
-import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
+import { buildOverview, type ClusterStatusList } from '../../cluster/overview.ts';
+import { buildStatus, type ClusterStatus } from '../../cluster/status.ts';
 import { overviewText, statusText } from '../../cluster/status-text.ts';
 
 export const EXIT_CODES_TEXT = `
@@ -22,27 +22,27 @@ const isList = (report: ClusterStatus | ClusterStatusList): report is ClusterSta
 export const status: Command = {
   name: 'status',
   summary: 'Show the health of all clusters, or of one cluster and its members',
-  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit to list all, least healthy first)' },
+  argument: { name: '[name]', description: 'Name of the EtcdCluster (omit to list all, least healthy first)' },
   options: [
-    { flags: '-A, --all-namespaces', what: 'List clusters in all namespaces' },
-    { flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' },
+    { flags: '-A, --all-namespaces', description: 'List clusters in all namespaces' },
+    { flags: '-w, --watch', description: 'Refresh every two seconds until interrupted' },
   ],
-  more: EXIT_CODES_TEXT,
+  helpFooter: EXIT_CODES_TEXT,
   run: reporting<ClusterStatus | ClusterStatusList>({
     report: async (ctx, { name, options }) => {
       const connection = await ctx.connect();
       const { namespace } = connection;
-      const reader = readerOf(connection, ctx);
+      const reader = createReader(connection, ctx);
       const isAll = options.allNamespaces === true;
       if (name !== undefined && isAll) {
-        throw new Problem(
+        throw new CommandError(
           `Name a cluster or use -A, not both. To find ${name} in all namespaces: kubectl etcd status -A`,
         );
       }
-      if (name !== undefined) return statusOf(await readCluster(reader, namespace, name, ctx.now));
+      if (name !== undefined) return buildStatus(await readCluster(reader, namespace, name, ctx.now));
       const from = isAll ? undefined : namespace;
-      const [claims, deleted] = await Promise.all([readClaims(reader, from), readDeleted(reader, from)]);
-      return overviewOf(claims, ctx.now(), from, deleted);
+      const [etcdClusters, deleted] = await Promise.all([readEtcdClusters(reader, from), readDeleted(reader, from)]);
+      return buildOverview(etcdClusters, ctx.now(), from, deleted);
     },
     text: async (page, report, ctx) =>
       isList(report)

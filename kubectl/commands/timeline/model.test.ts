@@ -5,7 +5,7 @@ import { toAnnotations } from '../../../api/event-details.ts';
 import type { Step } from '../../../runtime/core/cluster/steps.ts';
 import { eventDetails } from '../../../runtime/core/report/step-events.ts';
 import { known, type ObservedCluster } from '../../cluster/observed.ts';
-import { timelineOf } from './model.ts';
+import { buildTimeline } from './model.ts';
 import { timelineText } from './text.ts';
 
 const page = { width: Number.POSITIVE_INFINITY, colours: false };
@@ -28,7 +28,7 @@ const lines = (
   from = 0,
 ): string[] => {
   const observed = { ...bare, ...more } as ObservedCluster;
-  return timelineText(page, timelineOf(observed, known(events), from))
+  return timelineText(page, buildTimeline(observed, known(events), from))
     .split('\n')
     .filter((line) => /^\d\d:/.test(line));
 };
@@ -85,15 +85,15 @@ describe('the timeline', () => {
       event('Settled', 'AddMember demo-1: joined', '03:08:48'),
       event('Removing', 'RemoveMember demo-2: 2 are wanted', '03:59:00'),
     ];
-    const told = [
+    const expected = [
       '02:50:00       3 s  ReplaceMember demo-1: its volume is gone; emptied',
       '03:08:13       3 s  ReplaceMember demo-1: its node is lost; emptied; trace 4bf92f35',
       '03:08:17      30 s  AddMember demo-1: 3 are wanted; joined',
       '03:19:00     2 min  Restore back: restored from s3://a',
       '03:59:00            RemoveMember demo-2: 2 are wanted; in progress',
     ];
-    assert.deepEqual(lines(events, { quorum: known({ status }) }), told);
-    assert.deepEqual(lines([], { quorum: known({ status }) }), told.slice(1), 'after the events have expired');
+    assert.deepEqual(lines(events, { quorum: known({ status }) }), expected);
+    assert.deepEqual(lines([], { quorum: known({ status }) }), expected.slice(1), 'after the events have expired');
   });
 
   it('accepts scheduler events, whose timestamps are both null', () => {
@@ -128,7 +128,7 @@ describe('the timeline', () => {
     const text = (status: object): string =>
       timelineText(
         page,
-        timelineOf({ ...bare, quorum: known({ status }) } as unknown as ObservedCluster, known([]), 0),
+        buildTimeline({ ...bare, quorum: known({ status }) } as unknown as ObservedCluster, known([]), 0),
       );
     const past = { id: 'a', kind: 'AddMember', outcome: 'joined', since: '2026-01-01T03:08:13.700Z', at: '' };
     assert.match(text({ pastChanges: [past] }), /every membership change since 2026-01-01 03:08:13\./);

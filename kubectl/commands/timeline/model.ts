@@ -4,7 +4,7 @@
  */
 
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import { type EventDetails, fromAnnotations } from '../../../api/event-details.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
@@ -41,7 +41,7 @@ export type ClusterTimeline = {
 };
 
 /** Events that get no entry, because a status record or another entry already covers them. */
-const TOLD = new Set<string>([
+const COVERED_REASONS = new Set<string>([
   'Serving',
   'Proving',
   'Settled',
@@ -56,40 +56,45 @@ const TOLD = new Set<string>([
 /**
  * Kubernetes aggregates identical events and keeps only the first and last timestamps. The scheduler sets both to null.
  */
-const timesOf = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Event): string[] => {
+const eventTimes = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Event): string[] => {
   const last = lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
   const first = firstTimestamp ?? last;
   return first === last ? [last] : [first, last];
 };
 
-type Moment = { readonly at: string; readonly event: Event };
+type Occurrence = { readonly at: string; readonly event: Event };
 
-const detailsOf = ({ metadata, message = '' }: Event): EventDetails =>
+const readEventDetails = ({ metadata, message = '' }: Event): EventDetails =>
   fromAnnotations(metadata?.annotations) ?? legacyEventDetails(message);
 
-const BEGINS = new Set<string>([
+const START_REASONS = new Set<string>([
   'Adding',
   'Removing',
   'Replacing',
   'MemberListOrphan',
   'TakingOver',
 ] satisfies Reason[]);
-const ENDS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
+const END_REASONS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
 
 /** Finds the next event that ends the same operation. */
-const endOf = (moments: readonly Moment[], { at, event }: Moment): Moment | undefined => {
-  const name = detailsOf(event).operation;
-  return moments.find(
-    (one) => one.at >= at && ENDS.has(one.event.reason ?? '') && detailsOf(one.event).operation === name,
+const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence): Occurrence | undefined => {
+  const name = readEventDetails(event).operation;
+  return occurrences.find(
+    (one) => one.at >= at && END_REASONS.has(one.event.reason ?? '') && readEventDetails(one.event).operation === name,
   );
 };
 
 /** The changes recorded in the EtcdQuorum, both finished and in progress. */
-const changesIn = ({ operation, pastChanges = [], pastRestores = [], recovered = [] }: Partial<EtcdQuorumStatus>) => {
+const changeEntries = ({
+  operation,
+  pastChanges = [],
+  pastRestores = [],
+  recovered = [],
+}: Partial<EtcdQuorumStatus>) => {
   // Restores and recoveries have their own, more detailed records.
-  const told = new Set([...pastRestores, ...recovered].map(({ id }) => id));
+  const covered = new Set([...pastRestores, ...recovered].map(({ id }) => id));
   return [
-    ...pastChanges.filter(({ id }) => !told.has(id)),
+    ...pastChanges.filter(({ id }) => !covered.has(id)),
     ...(operation === undefined ? [] : [{ ...operation, at: undefined, outcome: 'in progress', traceID: undefined }]),
   ].map(
     ({ kind, target, why, since, at, outcome, traceID }): Entry => ({
@@ -102,14 +107,14 @@ const changesIn = ({ operation, pastChanges = [], pastRestores = [], recovered =
 };
 
 /** Kubernetes may truncate event timestamps to whole seconds. */
-const EVENT_MS = 1_000;
+const EVENT_PRECISION_MS = 1_000;
 
 /** Whether these events belong to one of the recorded changes. An event can precede its change's record. */
 const isRecorded = (changes: readonly Entry[], name: string, begin: string, end: string | undefined): boolean =>
   changes.some(
     ({ what, at, until }) =>
       what === name &&
-      (end === undefined || Date.parse(end) + EVENT_MS >= Date.parse(at)) &&
+      (end === undefined || Date.parse(end) + EVENT_PRECISION_MS >= Date.parse(at)) &&
       (until === undefined || Date.parse(begin) <= Date.parse(until)),
   );
 
@@ -120,18 +125,18 @@ const STOP_MS = 60_000;
  * Finds member Pods that stopped without an operator event, because of a manual deletion, a drain or a failed probe.
  * The member's name is the Pod's name without its last segment.
  */
-const stopsIn = (events: readonly Event[]): Entry[] => {
+const podStopEntries = (events: readonly Event[]): Entry[] => {
   const announced = events.filter(({ reason = '' }) => Object.hasOwn(REASONS, reason) && reason !== 'Serving');
   return events.flatMap((event): Entry[] => {
     const { involvedObject, reason, message = '' } = event;
     if (reason !== 'Killing' || involvedObject.kind !== 'Pod') return [];
     const pod = involvedObject.name ?? '?';
     const member = pod.slice(0, pod.lastIndexOf('-'));
-    return timesOf(event).flatMap((at) =>
+    return eventTimes(event).flatMap((at) =>
       announced.some(
         (one) =>
-          detailsOf(one).subjects.some((name) => name === pod || name === member) &&
-          timesOf(one).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
+          readEventDetails(one).subjects.some((name) => name === pod || name === member) &&
+          eventTimes(one).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
       )
         ? []
         : [{ at, what: `Kubernetes stopped Pod ${pod}`, why: message, isTrouble: true }],
@@ -139,36 +144,37 @@ const stopsIn = (events: readonly Event[]): Entry[] => {
   });
 };
 
-/** `told` holds the messages that other entries already show. */
-const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: readonly string[]): Entry[] => {
-  const moments = events
-    .flatMap((event) => timesOf(event).map((at) => ({ at, event })))
+/** `covered` holds the messages that other entries already show. */
+const eventEntries = (events: readonly Event[], changes: readonly Entry[], covered: readonly string[]): Entry[] => {
+  const occurrences = events
+    .flatMap((event) => eventTimes(event).map((at) => ({ at, event })))
     .toSorted((a, b) => a.at.localeCompare(b.at));
-  return moments.flatMap((moment): Entry[] => {
-    const { reason = '', message = '', type } = moment.event;
-    const operation = BEGINS.has(reason) ? detailsOf(moment.event).operation : undefined;
+  return occurrences.flatMap((occurrence): Entry[] => {
+    const { reason = '', message = '', type } = occurrence.event;
+    const operation = START_REASONS.has(reason) ? readEventDetails(occurrence.event).operation : undefined;
     if (operation !== undefined) {
-      const end = endOf(moments, moment);
-      if (isRecorded(changes, operation, moment.at, end?.at)) return [];
-      const outcome = (end && detailsOf(end.event).outcome) ?? 'in progress';
+      const end = findEnd(occurrences, occurrence);
+      if (isRecorded(changes, operation, occurrence.at, end?.at)) return [];
+      const outcome = (end && readEventDetails(end.event).outcome) ?? 'in progress';
       const why = message.replace(`${operation}: `, '');
       return [
         {
-          ...{ at: moment.at, what: operation, why: `${why}; ${outcome}` },
+          ...{ at: occurrence.at, what: operation, why: `${why}; ${outcome}` },
           ...present({ until: end?.at }),
           isTrouble: outcome === 'abandoned',
         },
       ];
     }
-    const isTold = TOLD.has(reason) || ENDS.has(reason) || told.some((one) => message.endsWith(one));
-    const [first = '', last] = timesOf(moment.event);
+    const isCovered =
+      COVERED_REASONS.has(reason) || END_REASONS.has(reason) || covered.some((one) => message.endsWith(one));
+    const [first = '', last] = eventTimes(occurrence.event);
     // Repeated events produce one entry that spans from the first to the last.
-    if (!Object.hasOwn(REASONS, reason) || isTold || moment.at !== first) return [];
+    if (!Object.hasOwn(REASONS, reason) || isCovered || occurrence.at !== first) return [];
     return [{ at: first, ...present({ until: last }), what: reason, why: message, isTrouble: type === 'Warning' }];
   });
 };
 
-const restoresIn = ({ pastRestores = [], recovered = [], loss }: Partial<EtcdQuorumStatus>): Entry[] => [
+const restoreEntries = ({ pastRestores = [], recovered = [], loss }: Partial<EtcdQuorumStatus>): Entry[] => [
   ...pastRestores.map(({ since, at, restore, uri, outcome, message }) => ({
     ...{ at: since, until: at, what: `Restore ${restore}` },
     why: outcome === 'Failed' ? `failed, and the cluster kept its data: ${message ?? ''}` : `restored from ${uri}`,
@@ -181,10 +187,10 @@ const restoresIn = ({ pastRestores = [], recovered = [], loss }: Partial<EtcdQuo
   ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'ongoing', isTrouble: true }]),
 ];
 
-const ofSnapshot = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
+const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
   const { phase, startTime, completionTime, revision, artifact, proof, conditions = [] } = status;
   const why = conditions.find(({ type }) => type === 'Ready');
-  const size = artifact?.sizeBytes === undefined ? '' : `${bytes(artifact.sizeBytes)}, `;
+  const size = artifact?.sizeBytes === undefined ? '' : `${formatBytes(artifact.sizeBytes)}, `;
   const taken: Entry[] =
     startTime === undefined
       ? []
@@ -212,7 +218,7 @@ const ofSnapshot = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
 };
 
 /** Derives edits from managedFields, ignoring the part of the spec that Crossplane owns. */
-const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
+const editEntries = ({ metadata }: EtcdCluster): Entry[] =>
   (metadata.managedFields ?? []).flatMap(({ manager = '?', time, subresource, fieldsV1 }) => {
     const spec = (fieldsV1 as Record<string, object> | undefined)?.['f:spec'] ?? {};
     const fields = Object.keys(spec).flatMap((key) =>
@@ -230,28 +236,28 @@ const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
         ];
   });
 
-export const timelineOf = (
+export const buildTimeline = (
   observed: ObservedCluster,
   events: Read<readonly Event[]>,
   from: number,
 ): ClusterTimeline => {
   const etcdCluster = ifKnown(observed.etcdCluster);
   const status = ifKnown(observed.quorum)?.status ?? {};
-  const changes = changesIn(status);
+  const changes = changeEntries(status);
   const [first] = status.pastChanges ?? [];
-  const told = [
+  const covered = [
     ...(status.pastRestores ?? []).flatMap(({ message }) => message ?? []),
     ...(status.pastChanges ?? []).flatMap(({ kind, why }) =>
       kind === 'RecoverQuorum' && why !== undefined ? why : [],
     ),
   ];
   const entries = [
-    ...(etcdCluster === undefined ? [] : editsOf(etcdCluster)),
-    ...restoresIn(status),
+    ...(etcdCluster === undefined ? [] : editEntries(etcdCluster)),
+    ...restoreEntries(status),
     ...changes,
-    ...(ifKnown(observed.snapshots) ?? []).flatMap(ofSnapshot),
-    ...entriesOf(ifKnown(events) ?? [], changes, told),
-    ...stopsIn(ifKnown(events) ?? []),
+    ...(ifKnown(observed.snapshots) ?? []).flatMap(snapshotEntries),
+    ...eventEntries(ifKnown(events) ?? [], changes, covered),
+    ...podStopEntries(ifKnown(events) ?? []),
   ];
   return {
     apiVersion: OUTPUT_VERSION,

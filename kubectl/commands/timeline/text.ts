@@ -1,7 +1,7 @@
 /** Formats the output of `timeline`: one entry per line, grouped by day. */
 
 import { notShownText } from '../../cluster/status-text.ts';
-import { duration, type Page, paint, sections, wrap } from '../../util/terminal.ts';
+import { colourize, duration, type Page, sections, wrap } from '../../util/terminal.ts';
 import type { ClusterTimeline, Entry } from './model.ts';
 
 const COLUMN = 20;
@@ -11,11 +11,12 @@ const entryText = (page: Page, { at, until, what, why, traceID, isTrouble }: Ent
   const head = `${at.slice(11, 19)}  ${took.padStart(8)}  `;
   const text = `${why === undefined ? what : `${what}: ${why}`}${traceID === undefined ? '' : `; trace ${traceID}`}`;
   return wrap(text, Math.max(page.width - COLUMN, COLUMN)).map(
-    (line, index) => `${index === 0 ? head : ' '.repeat(COLUMN)}${paint(page, isTrouble ? 'warn' : undefined, line)}`,
+    (line, index) =>
+      `${index === 0 ? head : ' '.repeat(COLUMN)}${colourize(page, isTrouble ? 'warn' : undefined, line)}`,
   );
 };
 
-const known = (changesSince: string | undefined): string =>
+const coverageText = (changesSince: string | undefined): string =>
   changesSince === undefined
     ? 'The operator has not recorded any membership change.'
     : `The operator has recorded every membership change since ${changesSince.slice(0, 19).replace('T', ' ')}.`;
@@ -25,13 +26,13 @@ export const timelineText = (page: Page, { entries, name, changesSince, notShown
   return sections(
     ...(entries.length === 0 ? [[`No activity was recorded for ${name} in that time range.`]] : []),
     ...[...days].map(([day, ofDay]) => [
-      paint(page, 'bold', `${day}, in UTC`),
+      colourize(page, 'bold', `${day}, in UTC`),
       ...ofDay.flatMap((entry) => entryText(page, entry)),
     ]),
     wrap(
-      `${known(changesSince)} Restarts and upgrades come from Kubernetes events, which expire after an hour. Snapshots, restores and recoveries are kept longer.`,
+      `${coverageText(changesSince)} Restarts and upgrades come from Kubernetes events, which expire after an hour. Snapshots, restores and recoveries are kept longer.`,
       page.width,
-    ).map((line) => paint(page, 'dim', line)),
+    ).map((line) => colourize(page, 'dim', line)),
     notShownText(page, notShown),
   );
 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chartOf, type Tick } from './chart.ts';
+import { buildChart, type Tick } from './chart.ts';
 import type { DatabaseSize } from './model.ts';
 
 const MIB = 1024 ** 2;
@@ -14,7 +14,7 @@ const size = (minute: number, mebibytes: number, snapshot?: string): DatabaseSiz
 const labels = (ticks: readonly Tick[] = []): string[] => ticks.map(({ label }) => label);
 
 test('scales to the data and omits a quota that is far above it', () => {
-  const chart = chartOf({ sizes: [size(0, 2, 'nightly'), size(1, 2), size(4, 4)], quotaBytes: 2_048 * MIB });
+  const chart = buildChart({ sizes: [size(0, 2, 'nightly'), size(1, 2), size(4, 4)], quotaBytes: 2_048 * MIB });
   assert.deepEqual(chart?.points, [
     { x: 0, y: 50, isSnapshot: true },
     { x: 25, y: 50, isSnapshot: false },
@@ -27,24 +27,24 @@ test('scales to the data and omits a quota that is far above it', () => {
 test('draws the tighter limit once the database has reached half of it', () => {
   const sizes = [size(0, 100), size(1, 128)];
   const volume = { sizeBytes: 1_024 * MIB, limitBytes: 192 * MIB };
-  assert.deepEqual(chartOf({ sizes, quotaBytes: 256 * MIB })?.limit, { position: 0, label: 'Quota 256 MiB' });
-  assert.equal(chartOf({ sizes, quotaBytes: 257 * MIB })?.limit, undefined);
+  assert.deepEqual(buildChart({ sizes, quotaBytes: 256 * MIB })?.limit, { position: 0, label: 'Quota 256 MiB' });
+  assert.equal(buildChart({ sizes, quotaBytes: 257 * MIB })?.limit, undefined);
   assert.equal(
-    chartOf({ sizes, volume, quotaBytes: 256 * MIB, limitedBy: 'volume' })?.limit?.label,
+    buildChart({ sizes, volume, quotaBytes: 256 * MIB, limitedBy: 'volume' })?.limit?.label,
     'Volume limit 192 MiB',
   );
-  assert.equal(chartOf({ sizes, volume, quotaBytes: 160 * MIB, limitedBy: 'quota' })?.limit?.label, 'Quota 160 MiB');
+  assert.equal(buildChart({ sizes, volume, quotaBytes: 160 * MIB, limitedBy: 'quota' })?.limit?.label, 'Quota 160 MiB');
 });
 
 test('fits a database that exceeds its quota, and an empty one', () => {
-  const exceeded = chartOf({ sizes: [size(0, 100), size(1, 300)], quotaBytes: 200 * MIB });
+  const exceeded = buildChart({ sizes: [size(0, 100), size(1, 300)], quotaBytes: 200 * MIB });
   const highest = exceeded?.points[1]?.y ?? 0;
   assert.ok(highest > 0 && highest < (exceeded?.limit?.position ?? 0));
-  assert.equal(chartOf({ sizes: [size(0, 0), size(1, 0)] })?.points[1]?.y, 100);
+  assert.equal(buildChart({ sizes: [size(0, 0), size(1, 0)] })?.points[1]?.y, 100);
 });
 
 test('labels the time axis with at most four round times', () => {
-  const ticks = (minutes: number): string[] => labels(chartOf({ sizes: [size(0, 1), size(minutes, 1)] })?.timeTicks);
+  const ticks = (minutes: number): string[] => labels(buildChart({ sizes: [size(0, 1), size(minutes, 1)] })?.timeTicks);
   assert.deepEqual(ticks(0.25), ['10:00:00', '10:00:05', '10:00:10', '10:00:15']);
   assert.deepEqual(ticks(25), ['10:00', '10:10', '10:20']);
   assert.deepEqual(ticks(1_440), ['12:00', 'Jan 2']);
@@ -53,7 +53,7 @@ test('labels the time axis with at most four round times', () => {
 });
 
 test('needs sizes from two different times', () => {
-  assert.equal(chartOf({ sizes: [] }), undefined);
-  assert.equal(chartOf({ sizes: [size(0, 300)] }), undefined);
-  assert.equal(chartOf({ sizes: [size(0, 300), size(0, 301)] }), undefined);
+  assert.equal(buildChart({ sizes: [] }), undefined);
+  assert.equal(buildChart({ sizes: [size(0, 300)] }), undefined);
+  assert.equal(buildChart({ sizes: [size(0, 300), size(0, 301)] }), undefined);
 });

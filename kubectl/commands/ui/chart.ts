@@ -1,5 +1,5 @@
 /** Computes the chart of the database size. Coordinates are percentages of the plot area, measured from its top left corner. */
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { ClusterPage } from './model.ts';
 
 export type Point = { readonly x: number; readonly y: number; readonly isSnapshot: boolean };
@@ -44,7 +44,7 @@ const tighterLimit = ({ quotaBytes, volume, limitedBy }: ClusterPage['database']
 };
 
 /** Undefined until there are sizes from two different times. The size axis always starts at zero. */
-export const chartOf = (database: ClusterPage['database']): Chart | undefined => {
+export const buildChart = (database: ClusterPage['database']): Chart | undefined => {
   const { sizes } = database;
   const [from, to] = [Date.parse(sizes[0]?.at ?? ''), Date.parse(sizes.at(-1)?.at ?? '')];
   if (!(to > from)) return undefined;
@@ -67,12 +67,12 @@ export const chartOf = (database: ClusterPage['database']): Chart | undefined =>
     })),
     sizeTicks: multiplesBetween(0, top, sizeStep).map((size) => ({
       position: toY(size),
-      label: size === 0 ? '0' : bytes(size),
+      label: size === 0 ? '0' : formatBytes(size),
     })),
     timeTicks: multiplesBetween(from, to, timeStep).map((time) => ({
       position: toX(time),
       label: timeLabel(time, timeStep),
     })),
-    ...(isNearLimit ? { limit: { position: toY(limitBytes), label: `${limitName} ${bytes(limitBytes)}` } } : {}),
+    ...(isNearLimit ? { limit: { position: toY(limitBytes), label: `${limitName} ${formatBytes(limitBytes)}` } } : {}),
   };
 };

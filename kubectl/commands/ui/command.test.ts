@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { type Kube, KubeError, resources } from '../../../runtime/ports/kube.ts';
 import type { CommandContext } from '../../cli/command.ts';
-import { NAMESPACE, NOW, openPlace } from '../user.fixture.ts';
-import { lookAt, overview } from './command.ts';
-import type { Memory } from './metrics.ts';
+import { createFakeApi, NAMESPACE, NOW } from '../user.fixture.ts';
+import { listClusters, loadClusterPage } from './command.ts';
+import type { MetricsHistory } from './metrics.ts';
 
 const PASSWORD = 'hunter2';
 
 /** A single-member cluster with a snapshot from half an hour ago. */
 const createKube = (overrides: { cluster?: object; status?: object; snapshotStatus?: object } = {}) => {
-  const { store, server } = openPlace();
+  const { store, server } = createFakeApi();
   const conditions = [{ type: 'Available', status: 'True', reason: 'QuorumHealthy', message: '' }];
   const metadata = (name: string, cluster = 'demo') => ({
     name,
@@ -75,7 +75,7 @@ describe('the data for the page', () => {
       createKube(),
       () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9',
     );
-    const { database } = await lookAt(ctx, new Map(), NAMESPACE, 'demo');
+    const { database } = await loadClusterPage(ctx, new Map(), NAMESPACE, 'demo');
     assert.deepEqual(
       [database.quotaBytes, database.volume?.limitBytes, database.limitedBy],
       [2e9, 344_870_912, 'volume'],
@@ -83,30 +83,30 @@ describe('the data for the page', () => {
   });
 
   it('leaves the quota, the tighter limit and the reclaimable space unknown without metrics', async () => {
-    const { database } = await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo');
+    const { database } = await loadClusterPage(createContext(createKube()), new Map(), NAMESPACE, 'demo');
     assert.deepEqual(Object.keys(database), ['sizes', 'volume']);
   });
 
   it('includes the largest prefixes once a restore test has measured them', async () => {
     const prefixes = [{ prefix: '/registry/pods/', sizeBytes: 600, keys: 3, writes: 9 }];
     const proof = { result: 'Passed', time: '2026-01-01T00:10:00Z', space: { sizeBytes: 600, prefixes } };
-    const { space } = await lookAt(
+    const { space } = await loadClusterPage(
       createContext(createKube({ snapshotStatus: { proof } })),
       new Map(),
       NAMESPACE,
       'demo',
     );
     assert.deepEqual([space?.snapshot, space?.prefixes], ['nightly', prefixes]);
-    assert.equal((await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo')).space, undefined);
+    assert.equal((await loadClusterPage(createContext(createKube()), new Map(), NAMESPACE, 'demo')).space, undefined);
   });
 
   it('names the GitOps tool only if a suggested action edits the EtcdCluster', async () => {
     const cluster = { annotations: { 'argocd.argoproj.io/tracking-id': 'shop:x' } };
     const status = { conditions: [{ type: 'Stalled', status: 'True', reason: 'TakeoverConsent', message: '' }] };
-    const stalled = await lookAt(createContext(createKube({ cluster, status })), new Map(), NAMESPACE, 'demo');
+    const stalled = await loadClusterPage(createContext(createKube({ cluster, status })), new Map(), NAMESPACE, 'demo');
     assert.match(stalled.editRevertedBy ?? '', /Argo CD/);
     assert.equal(
-      (await lookAt(createContext(createKube({ cluster })), new Map(), NAMESPACE, 'demo')).editRevertedBy,
+      (await loadClusterPage(createContext(createKube({ cluster })), new Map(), NAMESPACE, 'demo')).editRevertedBy,
       undefined,
     );
   });
@@ -116,8 +116,8 @@ describe('the data for the page', () => {
       createKube(),
       () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000',
     );
-    const histories = new Map<string, Memory>();
-    const page = await lookAt(ctx, histories, NAMESPACE, 'demo');
+    const histories = new Map<string, MetricsHistory>();
+    const page = await loadClusterPage(ctx, histories, NAMESPACE, 'demo');
     assert.equal(page.status.state, 'Healthy');
     assert.deepEqual(page.database, {
       sizes: [
@@ -134,7 +134,7 @@ describe('the data for the page', () => {
     );
     assert.deepEqual(page.notShown, []);
     assert.doesNotMatch(JSON.stringify(page), new RegExp(PASSWORD));
-    assert.equal((await lookAt(ctx, histories, NAMESPACE, 'demo')).database.sizes.length, 3);
+    assert.equal((await loadClusterPage(ctx, histories, NAMESPACE, 'demo')).database.sizes.length, 3);
   });
 
   it('lists Pods that Kubernetes stopped, and suggests --pvc if the cluster has no backup destination', async () => {
@@ -148,7 +148,12 @@ describe('the data for the page', () => {
       const isStopQuery = resource.kind === 'Event' && options?.fieldSelector?.includes('reason=Killing') === true;
       return isStopQuery ? { items: ['demo-0-x', 'demo-other-0-x'].map(stop) } : kube.list(resource, options);
     }) as Kube['list'];
-    const { timeline, backupActions } = await lookAt(createContext({ ...kube, list }), new Map(), NAMESPACE, 'demo');
+    const { timeline, backupActions } = await loadClusterPage(
+      createContext({ ...kube, list }),
+      new Map(),
+      NAMESPACE,
+      'demo',
+    );
     assert.equal(timeline.length, 1);
     assert.match(timeline[0]?.title ?? '', /\bdemo-0-x\b/);
     assert.deepEqual(
@@ -158,7 +163,12 @@ describe('the data for the page', () => {
   });
 
   it('reports a missing permission once and still returns the rest', async () => {
-    const { status, notShown, measures } = await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo');
+    const { status, notShown, measures } = await loadClusterPage(
+      createContext(createKube()),
+      new Map(),
+      NAMESPACE,
+      'demo',
+    );
     assert.equal(status.members?.[0]?.role, 'Leader');
     assert.deepEqual(measures, []);
     assert.match(notShown.map(({ why }) => why).join(), /^you lack permission to get pods\/proxy in namespace team-a$/);
@@ -166,12 +176,12 @@ describe('the data for the page', () => {
 
   it('falls back to the current namespace without cluster-wide list permission', async () => {
     const kube = createKube();
-    assert.equal((await overview(createContext(kube))).namespace, undefined);
+    assert.equal((await listClusters(createContext(kube))).namespace, undefined);
     const list: Kube['list'] = (resource, options) =>
       options?.namespace === undefined
         ? Promise.reject(new KubeError('Forbidden', 'list: Forbidden'))
         : kube.list(resource, options);
-    const { namespace, items } = await overview(createContext({ ...kube, list }));
+    const { namespace, items } = await listClusters(createContext({ ...kube, list }));
     assert.deepEqual([namespace, items.map(({ name }) => name)], [NAMESPACE, ['demo']]);
   });
 
@@ -181,7 +191,7 @@ describe('the data for the page', () => {
       resource.plural === 'persistentvolumeclaims'
         ? Promise.reject(new KubeError('Timeout', 'no response in 10000 ms'))
         : kube.list(resource, options);
-    const { items, notShown } = await overview(createContext({ ...kube, list }));
+    const { items, notShown } = await listClusters(createContext({ ...kube, list }));
     assert.deepEqual([items.length, notShown?.map(({ why }) => why)], [1, ['no response in 10000 ms']]);
   });
 });

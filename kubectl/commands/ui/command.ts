@@ -1,32 +1,35 @@
 /** `kubectl etcd ui`: serves a read-only web page that shows clusters, using the caller's own permissions. */
 import { once } from 'node:events';
 import { isKubeError } from '../../../runtime/ports/kube.ts';
-import { type Command, type CommandContext, formatted } from '../../cli/command.ts';
-import { Problem } from '../../cli/problem.ts';
-import { readClaims, readDeleted, readerOf, withStops } from '../../cli/read.ts';
+import { type Command, type CommandContext, serializeReport } from '../../cli/command.ts';
+import { CommandError } from '../../cli/command-error.ts';
+import { createReader, readDeleted, readEtcdClusters, withPodStopEvents } from '../../cli/read.ts';
 import type { NotShown } from '../../cluster/observed.ts';
-import { overviewOf } from '../../cluster/overview.ts';
-import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
+import { buildOverview } from '../../cluster/overview.ts';
+import { buildStatus, type ClusterStatus } from '../../cluster/status.ts';
 import { readIssued } from '../certs/command.ts';
-import { explained } from '../explain/command.ts';
+import { loadExplanation } from '../explain/command.ts';
 import { buildClusterList, type ClusterList } from './list.ts';
-import { type Gauges, gaugesIn, type Memory, NOTHING, remember } from './metrics.ts';
-import { type ClusterPage, clusterPage } from './model.ts';
+import { EMPTY_HISTORY, type Gauges, type MetricsHistory, parseMetrics, recordSample } from './metrics.ts';
+import { buildClusterPage, type ClusterPage } from './model.ts';
 import { openBrowser } from './open-browser.ts';
 import { servePage } from './server.ts';
 
 /** Lists clusters in all namespaces, or only in the current one if that is not permitted. */
-export const overview = async (ctx: CommandContext): Promise<ClusterList> => {
+export const listClusters = async (ctx: CommandContext): Promise<ClusterList> => {
   const connection = await ctx.connect();
-  const reader = readerOf(connection, ctx);
+  const reader = createReader(connection, ctx);
   const read = async (namespace: string | undefined): Promise<ClusterList> => {
-    const [clusters, deleted] = await Promise.all([readClaims(reader, namespace), readDeleted(reader, namespace)]);
-    return buildClusterList(overviewOf(clusters, ctx.now(), namespace, deleted), clusters);
+    const [clusters, deleted] = await Promise.all([
+      readEtcdClusters(reader, namespace),
+      readDeleted(reader, namespace),
+    ]);
+    return buildClusterList(buildOverview(clusters, ctx.now(), namespace, deleted), clusters);
   };
   try {
     return await read(undefined);
   } catch (error) {
-    if (!(error instanceof Problem)) throw error;
+    if (!(error instanceof CommandError)) throw error;
     return await read(connection.namespace);
   }
 };
@@ -49,7 +52,7 @@ const scrapeMembers = async (
       if (pod === undefined || !serving) return;
       try {
         const options = { signal: ctx.signal, deadlineMs: SCRAPE_TIMEOUT_MS };
-        pods.set(pod, gaugesIn(await metrics(namespace, pod, options)));
+        pods.set(pod, parseMetrics(await metrics(namespace, pod, options)));
       } catch (error) {
         if (!isKubeError(error)) throw error;
         scrapeErrors.push(
@@ -67,24 +70,24 @@ const scrapeMembers = async (
 };
 
 /** Reads one cluster, and adds the new samples to its entry in `histories`. */
-export const lookAt = async (
+export const loadClusterPage = async (
   ctx: CommandContext,
-  histories: Map<string, Memory>,
+  histories: Map<string, MetricsHistory>,
   namespace: string,
   name: string,
 ): Promise<ClusterPage> => {
   const connection = await ctx.connect();
-  const { observed, causes, explanation } = await explained(ctx, name, namespace);
-  const reader = readerOf(connection, ctx);
+  const { observed, causes, explanation } = await loadExplanation(ctx, name, namespace);
+  const reader = createReader(connection, ctx);
   const [issued, events, { pods, scrapeErrors }] = await Promise.all([
     readIssued(reader, namespace),
-    withStops(reader, observed, causes.events),
-    scrapeMembers(ctx, statusOf(observed)),
+    withPodStopEvents(reader, observed, causes.events),
+    scrapeMembers(ctx, buildStatus(observed)),
   ]);
   const key = `${namespace}/${name}`;
-  const history = remember(histories.get(key) ?? NOTHING, observed.now, pods);
+  const history = recordSample(histories.get(key) ?? EMPTY_HISTORY, observed.now, pods);
   histories.set(key, history);
-  return clusterPage({ observed, events, explanation, issued, history, scrapeErrors }, (rest, other = namespace) =>
+  return buildClusterPage({ observed, events, explanation, issued, history, scrapeErrors }, (rest, other = namespace) =>
     connection.kubectl(rest, other),
   );
 };
@@ -92,25 +95,25 @@ export const lookAt = async (
 export const ui: Command = {
   name: 'ui',
   summary: 'Open a read-only dashboard in your browser',
-  more: `
+  helpFooter: `
 The dashboard listens on 127.0.0.1 only, and its URL contains an access token. It runs until you press Ctrl-C.`,
   run: async (ctx) => {
     const { signal, output } = ctx;
     // Report a bad context or credentials in the terminal, where the user can fix them.
     await ctx.connect();
-    const histories = new Map<string, Memory>();
+    const histories = new Map<string, MetricsHistory>();
     const { script, style } = await import('./assets.ts');
     const routes = {
-      '/clusters': () => overview(ctx),
+      '/clusters': () => listClusters(ctx),
       '/cluster': (query: URLSearchParams) =>
-        lookAt(ctx, histories, query.get('namespace') ?? '', query.get('name') ?? ''),
+        loadClusterPage(ctx, histories, query.get('namespace') ?? '', query.get('name') ?? ''),
     };
     const address = await servePage({ script, style, routes }, signal);
     if (output === 'text') {
-      const isOpened = ctx.canAsk && (await openBrowser(address, signal));
+      const isOpened = ctx.canPrompt && (await openBrowser(address, signal));
       ctx.print(`${isOpened ? 'Opening this page in your browser' : 'Open this page in your browser'}: ${address}`);
       ctx.print('The page is read-only. Press Ctrl-C to stop.');
-    } else ctx.print(await formatted(output, { address }));
+    } else ctx.print(await serializeReport(output, { address }));
     if (!signal.aborted) await once(signal, 'abort');
     return 0;
   },

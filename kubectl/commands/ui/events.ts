@@ -4,7 +4,7 @@ import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../../api/present.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { ifKnown, known, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
-import { type Entry, timelineOf } from '../timeline/model.ts';
+import { buildTimeline, type Entry } from '../timeline/model.ts';
 import { formatTimestamps, reasonTitle, TIMESTAMP } from './words.ts';
 
 export type PageEvent = {
@@ -116,6 +116,6 @@ export const buildPageTimeline = (observed: ObservedCluster, events: Read<readon
     cluster === undefined
       ? observed.etcdCluster
       : known({ ...cluster, metadata: { ...cluster.metadata, managedFields: [] } });
-  const { entries, notShown } = timelineOf({ ...observed, etcdCluster }, events, 0);
+  const { entries, notShown } = buildTimeline({ ...observed, etcdCluster }, events, 0);
   return { events: toPageEvents(entries, cluster?.metadata.managedFields ?? []), notShown };
 };

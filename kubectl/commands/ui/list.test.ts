@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { overviewOf } from '../../cluster/overview.ts';
+import { buildOverview } from '../../cluster/overview.ts';
 import {
   buildClusterList,
   type ClusterRow,
@@ -26,7 +26,7 @@ const cluster = (name: string, ageMinutes: number, phase?: string, ...conditions
   }) as EtcdCluster;
 
 const rows = (...clusters: readonly EtcdCluster[]): readonly ClusterRow[] =>
-  buildClusterList(overviewOf(clusters, NOW, undefined), clusters).items;
+  buildClusterList(buildOverview(clusters, NOW, undefined), clusters).items;
 
 const BOOTSTRAPPING = 'Available False Bootstrapping';
 const fresh = cluster('fresh', 1, 'Bootstrapping', BOOTSTRAPPING);

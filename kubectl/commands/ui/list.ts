@@ -3,7 +3,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { State } from '../../cluster/health.ts';
 import type { ClusterOverview, ClusterStatusList } from '../../cluster/overview.ts';
-import { WORDS } from '../../cluster/status-text.ts';
+import { STATE_LABELS } from '../../cluster/status-text.ts';
 import { pluralize, reasonTitle } from './words.ts';
 
 /** `status` reports a new cluster as not serving, which scripts rely on. Only the page distinguishes it from an outage. */
@@ -47,7 +47,7 @@ export const displayState = (
   return isCreating ? 'Creating' : state;
 };
 
-export const stateLabel = (state: DisplayState): string => (state === 'Creating' ? 'creating' : WORDS[state]);
+export const stateLabel = (state: DisplayState): string => (state === 'Creating' ? 'creating' : STATE_LABELS[state]);
 
 /** Keeps the order of `status`, worst first, except that clusters being created come last. */
 export const buildClusterList = (list: ClusterStatusList, clusters: readonly EtcdCluster[]): ClusterList => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { gaugesIn, type Memory, measuresOf, NOTHING, remember } from './metrics.ts';
+import { EMPTY_HISTORY, latestMemberMetrics, type MetricsHistory, parseMetrics, recordSample } from './metrics.ts';
 
 const BOUNDS = ['0.008', '0.064', '0.128', '0.256', '+Inf'];
 
@@ -17,23 +17,23 @@ const metrics = (applied: number, counts: readonly number[]): string =>
 const MINUTE = 60_000;
 
 /** The history of one member that is scraped once a minute. */
-const historyAfter = (...texts: readonly string[]): Memory =>
+const historyAfter = (...texts: readonly string[]): MetricsHistory =>
   texts.reduce(
-    (history, text, minute) => remember(history, minute * MINUTE, new Map([['demo-0-x', gaugesIn(text)]])),
-    NOTHING,
+    (history, text, minute) => recordSample(history, minute * MINUTE, new Map([['demo-0-x', parseMetrics(text)]])),
+    EMPTY_HISTORY,
   );
 
 const logSync = (...counts: readonly (readonly number[])[]) =>
-  measuresOf(historyAfter(...counts.map((one) => metrics(100, one))))[0]?.logSync;
+  latestMemberMetrics(historyAfter(...counts.map((one) => metrics(100, one))))[0]?.logSync;
 
 describe('member metrics', () => {
   it('omits metrics that a member does not report', () => {
-    assert.deepEqual(measuresOf(historyAfter(metrics(98, []))), [
+    assert.deepEqual(latestMemberMetrics(historyAfter(metrics(98, []))), [
       { pod: 'demo-0-x', databaseBytes: 4_096_000, behind: 2 },
     ]);
-    assert.deepEqual(measuresOf(historyAfter('all is well')), [{ pod: 'demo-0-x' }]);
-    assert.deepEqual(measuresOf(historyAfter('etcd_server_proposals_applied_total 5')), [{ pod: 'demo-0-x' }]);
-    assert.deepEqual(measuresOf(NOTHING), []);
+    assert.deepEqual(latestMemberMetrics(historyAfter('all is well')), [{ pod: 'demo-0-x' }]);
+    assert.deepEqual(latestMemberMetrics(historyAfter('etcd_server_proposals_applied_total 5')), [{ pod: 'demo-0-x' }]);
+    assert.deepEqual(latestMemberMetrics(EMPTY_HISTORY), []);
   });
 
   it('computes disk latency from recent writes only', () => {
@@ -55,9 +55,9 @@ describe('member metrics', () => {
 
   it('bounds time and memory on untrusted input', () => {
     const bucket = 'etcd_disk_wal_fsync_duration_seconds_bucket{le="1"} 1\n';
-    assert.equal(gaugesIn(bucket.repeat(50_000)).logSync.length, 50);
+    assert.equal(parseMetrics(bucket.repeat(50_000)).logSync.length, 50);
     // A parser with quadratic run time would take hours on this input.
-    assert.deepEqual(gaugesIn('a{\n'.repeat(1_000_000)), { logSync: [], commit: [] });
+    assert.deepEqual(parseMetrics('a{\n'.repeat(1_000_000)), { logSync: [], commit: [] });
   });
 
   it('downsamples a long size history and keeps its first and last sample', () => {

@@ -30,7 +30,7 @@ const MAX_BUCKETS = 50;
 const parseNumber = (text: string): number => (text === '+Inf' ? Number.POSITIVE_INFINITY : Number(text));
 
 /** Parses the Prometheus text format. Missing metrics stay absent instead of becoming zero. */
-export const gaugesIn = (text: string): Gauges => {
+export const parseMetrics = (text: string): Gauges => {
   const values = new Map<string, number>();
   const logSync: Bucket[] = [];
   const commit: Bucket[] = [];
@@ -61,12 +61,12 @@ export const gaugesIn = (text: string): Gauges => {
 /** The gauges of each Pod that responded. */
 type Sample = { readonly at: number; readonly pods: ReadonlyMap<string, Gauges> };
 
-export type SizeAt = { readonly at: string; readonly bytes: number };
+export type SizeSample = { readonly at: string; readonly bytes: number };
 
 /** The samples of one cluster since the page first showed it. */
-export type Memory = { readonly sizes: readonly SizeAt[]; readonly samples: readonly Sample[] };
+export type MetricsHistory = { readonly sizes: readonly SizeSample[]; readonly samples: readonly Sample[] };
 
-export const NOTHING: Memory = { sizes: [], samples: [] };
+export const EMPTY_HISTORY: MetricsHistory = { sizes: [], samples: [] };
 
 /** Disk latency covers only this window, because a disk that was slow earlier may have been replaced. */
 const WINDOW_MS = 5 * 60_000;
@@ -79,7 +79,11 @@ const largestDatabase = (pods: ReadonlyMap<string, Gauges>): number | undefined 
   return sizes.length === 0 ? undefined : Math.max(...sizes);
 };
 
-export const remember = (history: Memory, now: number, pods: ReadonlyMap<string, Gauges>): Memory => {
+export const recordSample = (
+  history: MetricsHistory,
+  now: number,
+  pods: ReadonlyMap<string, Gauges>,
+): MetricsHistory => {
   const bytes = largestDatabase(pods);
   const sizes = bytes === undefined ? history.sizes : [...history.sizes, { at: new Date(now).toISOString(), bytes }];
   return {
@@ -92,12 +96,12 @@ export const remember = (history: Memory, now: number, pods: ReadonlyMap<string,
 };
 
 /** An upper bound for the 99th percentile, or a lower bound if `isLonger`, when it exceeds the histogram's last finite bucket. */
-export type DiskTime = { readonly ms: number; readonly isLonger: boolean; readonly isSlow: boolean };
+export type DiskLatency = { readonly ms: number; readonly isLonger: boolean; readonly isSlow: boolean };
 
 /** Matches the threshold of the EtcdDiskSlow alert. */
 const SLOW_DISK_SECONDS = 0.1;
 
-const p99Latency = (now: Histogram, before: Histogram): DiskTime | undefined => {
+const p99Latency = (now: Histogram, before: Histogram): DiskLatency | undefined => {
   const since = now.map(({ atMost, count }, index) => ({ atMost, count: count - (before[index]?.count ?? 0) }));
   // Use the totals since the member started if a restart reset its counters, or if there were no new writes.
   const counts = since.some(({ count }) => count < 0) || (since.at(-1)?.count ?? 0) === 0 ? now : since;
@@ -110,7 +114,7 @@ const p99Latency = (now: Histogram, before: Histogram): DiskTime | undefined => 
   return { ms: (isLonger ? atLeast : atMost) * 1_000, isLonger, isSlow: atLeast >= SLOW_DISK_SECONDS };
 };
 
-export type MemberMeasures = {
+export type MemberMetrics = {
   readonly pod: string;
   readonly databaseBytes?: number;
   readonly usedBytes?: number;
@@ -118,13 +122,13 @@ export type MemberMeasures = {
   /** Committed entries that this member has not applied yet. */
   readonly behind?: number;
   /** WAL fsync latency, which every client write waits for. */
-  readonly logSync?: DiskTime;
+  readonly logSync?: DiskLatency;
   /** Backend commit latency. */
-  readonly commit?: DiskTime;
+  readonly commit?: DiskLatency;
 };
 
 /** Derives each member's figures from the latest sample. */
-export const measuresOf = ({ samples }: Memory): readonly MemberMeasures[] => {
+export const latestMemberMetrics = ({ samples }: MetricsHistory): readonly MemberMetrics[] => {
   const latest = samples.at(-1)?.pods ?? new Map<string, Gauges>();
   const commitIndexes = [...latest.values()].flatMap(({ committed }) => committed ?? []);
   return [...latest].map(([pod, { databaseBytes, usedBytes, quotaBytes, applied, logSync, commit }]) => {

@@ -5,7 +5,7 @@
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { amountOf } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
 import {
@@ -15,16 +15,16 @@ import {
   type ObservedCluster,
   type Read,
 } from '../../cluster/observed.ts';
-import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
-import { type ClusterCertificates, certificatesOf, type IssuedCertificate } from '../certs/model.ts';
-import { isGood, type SnapshotList, snapshotList, takeCommand } from '../snapshot/model.ts';
-import { type ClusterSpace, spaceOf } from '../space/model.ts';
+import { buildStatus, type ClusterStatus } from '../../cluster/status.ts';
+import { buildCertificateReport, type ClusterCertificates, type IssuedCertificate } from '../certs/model.ts';
+import { buildSnapshotList, isUsable, type SnapshotList, takeCommand } from '../snapshot/model.ts';
+import { buildSpaceReport, type ClusterSpace } from '../space/model.ts';
 import { buildPageTimeline, type PageEvent } from './events.ts';
 import { type DisplayState, displayState } from './list.ts';
-import { type MemberMeasures, type Memory, measuresOf, type SizeAt } from './metrics.ts';
+import { latestMemberMetrics, type MemberMetrics, type MetricsHistory, type SizeSample } from './metrics.ts';
 
 /** A size sampled while the page was open, or the size of a snapshot, which is a copy of the whole database. */
-export type DatabaseSize = SizeAt & { readonly snapshot?: string };
+export type DatabaseSize = SizeSample & { readonly snapshot?: string };
 
 export type DataVolume = {
   /** The requested size of the smallest data volume. */
@@ -58,7 +58,7 @@ export type ClusterPage = {
   readonly snapshots?: SnapshotList;
   /** Commands that take a missing snapshot or run a missing restore test. */
   readonly backupActions: readonly Action[];
-  readonly measures: readonly MemberMeasures[];
+  readonly measures: readonly MemberMetrics[];
   readonly database: Database;
   /** Usage by key prefix. Absent until a restore test has measured it. */
   readonly space?: ClusterSpace;
@@ -66,17 +66,17 @@ export type ClusterPage = {
   readonly notShown: readonly NotShown[];
 };
 
-export type PageFacts = {
+export type PageInput = {
   readonly observed: ObservedCluster;
   readonly events: ObservedCauses['events'];
   readonly explanation: ClusterExplanation;
   readonly issued: Read<readonly IssuedCertificate[]>;
-  readonly history: Memory;
+  readonly history: MetricsHistory;
   /** Members whose metrics could not be read. */
   readonly scrapeErrors: readonly NotShown[];
 };
 
-const collectSizes = (snapshots: SnapshotList | undefined, { sizes }: Memory): DatabaseSize[] =>
+const collectSizes = (snapshots: SnapshotList | undefined, { sizes }: MetricsHistory): DatabaseSize[] =>
   [
     ...(snapshots?.items ?? []).flatMap(({ name, takenAt, sizeBytes }) =>
       takenAt === undefined || sizeBytes === undefined ? [] : [{ at: takenAt, bytes: sizeBytes, snapshot: name }],
@@ -90,7 +90,7 @@ const suggestBackupActions = (
   kubectl: Kubectl,
 ): Action[] => {
   if (snapshots === undefined) return [];
-  const usable = snapshots.items.find(isGood);
+  const usable = snapshots.items.find(isUsable);
   if (usable === undefined)
     return [{ purpose: 'take a snapshot now', command: kubectl(takeCommand(name, ifKnown(etcdCluster))) }];
   return usable.proof === undefined
@@ -104,7 +104,7 @@ const smallestVolume = ({ members }: ObservedCluster): DataVolume | undefined =>
     const size =
       volumeClaimTemplate?.spec.resources?.requests?.storage ??
       template?.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
-    return amountOf(size ?? '') ?? [];
+    return quantityToNumber(size ?? '') ?? [];
   });
   if (sizes.length === 0) return undefined;
   const sizeBytes = Math.min(...sizes);
@@ -113,7 +113,7 @@ const smallestVolume = ({ members }: ObservedCluster): DataVolume | undefined =>
 
 const describeDatabase = (
   sizes: readonly DatabaseSize[],
-  measures: readonly MemberMeasures[],
+  measures: readonly MemberMetrics[],
   volume: DataVolume | undefined,
 ): Database => {
   const quotas = measures.flatMap(({ quotaBytes }) => quotaBytes ?? []);
@@ -131,17 +131,17 @@ const describeDatabase = (
   };
 };
 
-export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => {
+export const buildClusterPage = (facts: PageInput, kubectl: Kubectl): ClusterPage => {
   const { observed, events, explanation, issued, history, scrapeErrors } = facts;
   const { name, namespace, now } = observed;
   const cluster = ifKnown(observed.etcdCluster);
   const items = ifKnown(observed.snapshots);
-  const snapshots = items === undefined ? undefined : snapshotList(items, namespace, name, now);
-  const space = spaceOf(observed, items ?? [], cluster);
-  const status = statusOf(observed);
+  const snapshots = items === undefined ? undefined : buildSnapshotList(items, namespace, name, now);
+  const space = buildSpaceReport(observed, items ?? [], cluster);
+  const status = buildStatus(observed);
   const timeline = buildPageTimeline(observed, events);
-  const certificates = certificatesOf(observed, issued);
-  const measures = measuresOf(history);
+  const certificates = buildCertificateReport(observed, issued);
+  const measures = latestMemberMetrics(history);
   const editCommand = kubectl(`edit etcdcluster ${name}`);
   const suggestsEdit = explanation.actions.some(({ command }) => command === editCommand);
   const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...scrapeErrors];

@@ -11,7 +11,7 @@ const openCommand = (platform: NodeJS.Platform, env: NodeJS.ProcessEnv): readonl
   return env.DISPLAY === undefined && env.WAYLAND_DISPLAY === undefined ? undefined : ['xdg-open'];
 };
 
-export const leadingTo = (address: string): string =>
+export const redirectHtml = (address: string): string =>
   `<!doctype html><meta http-equiv="refresh" content="0; url=${address}">`;
 
 /**
@@ -24,7 +24,7 @@ const writeRedirectFile = async (address: string, signal: AbortSignal): Promise<
   signal.addEventListener('abort', remove, { once: true });
   if (signal.aborted) remove();
   const file = join(directory, 'open.html');
-  await writeFile(file, leadingTo(address), { mode: 0o600 });
+  await writeFile(file, redirectHtml(address), { mode: 0o600 });
   return file;
 };
 

@@ -6,7 +6,7 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { plain } from '../../util/terminal.ts';
+import { sanitize } from '../../util/terminal.ts';
 
 export type Site = {
   readonly script: string;
@@ -86,9 +86,9 @@ export const servePage = async ({ script, style, routes }: Site, signal: AbortSi
     const route = Object.hasOwn(routes, pathname) ? routes[pathname] : undefined;
     if (route === undefined) return reject(404, 'Not route.');
     try {
-      sendJson(response, 200, plain(await route(searchParams)));
+      sendJson(response, 200, sanitize(await route(searchParams)));
     } catch (error) {
-      reject(502, plain(error instanceof Error ? error.message : String(error)));
+      reject(502, sanitize(error instanceof Error ? error.message : String(error)));
     }
   };
 

@@ -18,7 +18,7 @@ type Versions = {
 export const version: Command = {
   name: 'version',
   summary: 'Print the plugin and operator versions',
-  options: [{ flags: '--client', what: 'Print only the plugin version, without contacting the API server' }],
+  options: [{ flags: '--client', description: 'Print only the plugin version, without contacting the API server' }],
   run: reporting<Versions>({
     report: async (ctx, { options }) => {
       const own = { apiVersion: OUTPUT_VERSION, kind: 'Versions', client: `v${release.version}` } as const;

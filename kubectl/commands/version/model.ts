@@ -1,7 +1,7 @@
 /** The required Kubernetes and Crossplane versions, and version comparison. */
 
 /** The oldest supported versions. A test checks that the Helm chart and docs/getting-started/installation.md agree. */
-export const NEEDED = { kubernetes: '1.30', crossplane: '2.4' } as const;
+export const MIN_VERSIONS = { kubernetes: '1.30', crossplane: '2.4' } as const;
 
 /** The tag of an image, or the whole reference if it has none. */
 export const tagOf = (image: string): string => /:([^/:@]+)(@|$)/.exec(image)?.[1] ?? image;

@@ -10,9 +10,9 @@ export const createEtcdClients = (options: MemberClientOptions = {}): EtcdClient
   const shared = new Map<string, EtcdMemberClient>();
   return {
     at: (endpoint) => {
-      const key = identityOf(endpoint);
-      const known = shared.get(key);
-      if (known !== undefined) return known;
+      const key = cacheKey(endpoint);
+      const cached = shared.get(key);
+      if (cached !== undefined) return cached;
       const client = createMemberClient(endpoint, options);
       shared.set(key, client);
       return client;
@@ -36,7 +36,7 @@ export const createEtcdClients = (options: MemberClientOptions = {}): EtcdClient
  * The cache key is a digest so that it contains no passwords. Each part is length-prefixed to keep the encoding
  * unambiguous.
  */
-const identityOf = ({ url, tls, auth, token }: EtcdEndpoint): string => {
+const cacheKey = ({ url, tls, auth, token }: EtcdEndpoint): string => {
   const hash = createHash('sha256');
   // `auth.loginAt` is omitted because it does not affect the client's identity.
   const parts = [url, tls?.ca, tls?.certificate, tls?.key, tls?.serverName, auth?.username, auth?.password, token];

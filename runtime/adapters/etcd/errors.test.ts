@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
-import { meaningOf } from './errors.ts';
-import { GrpcError } from './wire.ts';
+import { GrpcError } from './channel.ts';
+import { classifyGrpcError } from './errors.ts';
 
 /** Actual codes and messages from etcd 3.5 and 3.6, grpc-js 1.14 and Node.js 24. */
 const cases: readonly (readonly [code: number, details: string, EtcdErrorReason, mayHaveHappened: boolean])[] = [
@@ -61,15 +61,15 @@ const cases: readonly (readonly [code: number, details: string, EtcdErrorReason,
 describe('gRPC error classification', () => {
   for (const [code, details, reason, mayHaveHappened] of cases) {
     test(`${code} "${details.slice(0, 90)}" is ${reason}, and a write ${mayHaveHappened ? 'may have been' : 'was not'} applied`, () => {
-      assert.deepEqual(meaningOf({ code, details }, true), { reason, mayHaveHappened });
-      assert.deepEqual(meaningOf({ code, details }, false), { reason, mayHaveHappened: false });
+      assert.deepEqual(classifyGrpcError({ code, details }, true), { reason, mayHaveHappened });
+      assert.deepEqual(classifyGrpcError({ code, details }, false), { reason, mayHaveHappened: false });
     });
   }
 });
 
 test("strips grpc-js's empty resolution note from the message", () => {
-  const said = 'No connection established. Last error: Error: connect ECONNREFUSED 10.0.0.7:2379';
-  assert.equal(new GrpcError({ code: 14, details: `${said}. Resolution note: ` }).message, said);
-  const noted = `${said}. Resolution note: no address`;
-  assert.equal(new GrpcError({ code: 14, details: noted }).message, noted);
+  const message = 'No connection established. Last error: Error: connect ECONNREFUSED 10.0.0.7:2379';
+  assert.equal(new GrpcError({ code: 14, details: `${message}. Resolution note: ` }).message, message);
+  const withNote = `${message}. Resolution note: no address`;
+  assert.equal(new GrpcError({ code: 14, details: withNote }).message, withNote);
 });

@@ -6,7 +6,7 @@
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
 
 export type GrpcFailure = { readonly code: number; readonly details: string };
-export type Meaning = { readonly reason: EtcdErrorReason; readonly mayHaveHappened: boolean };
+export type ErrorClassification = { readonly reason: EtcdErrorReason; readonly mayHaveHappened: boolean };
 
 const CANCELLED = 1;
 const DEADLINE_EXCEEDED = 4;
@@ -16,7 +16,7 @@ const UNAVAILABLE = 14;
  * etcd's error messages, most specific first. They are matched as substrings because etcd 3.5 passes some errors
  * through from internal packages ("auth: user name is empty", code Unknown).
  */
-const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayHaveHappened: boolean])[] = [
+const KNOWN_MESSAGES: readonly (readonly [part: string, reason: EtcdErrorReason, mayHaveHappened: boolean])[] = [
   ['which is in sync with leader', 'LearnerNotReady', false],
   ['can only promote a learner member', 'NotALearner', false],
   ['too many learner members', 'TooManyLearners', false],
@@ -62,7 +62,7 @@ const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayH
 ];
 
 /** Fallback for errors whose message is not listed above. */
-const codes: ReadonlyMap<number, Meaning> = new Map([
+const FALLBACK_BY_CODE: ReadonlyMap<number, ErrorClassification> = new Map([
   [3, { reason: 'InvalidRequest', mayHaveHappened: false }],
   [7, { reason: 'PermissionDenied', mayHaveHappened: false }],
   [8, { reason: 'RateLimited', mayHaveHappened: false }],
@@ -89,18 +89,18 @@ export const tlsCause = (details: string): string =>
 const neverSent = /No connection established|Name resolution failed|before call started|Failed to connect/i;
 
 /** `writes` is true for a mutating request. */
-export const meaningOf = (failure: GrpcFailure, writes: boolean): Meaning => {
-  const found = meaning(failure);
+export const classifyGrpcError = (failure: GrpcFailure, writes: boolean): ErrorClassification => {
+  const found = classify(failure);
   return writes ? found : { ...found, mayHaveHappened: false };
 };
 
-const meaning = ({ code, details }: GrpcFailure): Meaning => {
+const classify = ({ code, details }: GrpcFailure): ErrorClassification => {
   if (code === DEADLINE_EXCEEDED) return { reason: 'Timeout', mayHaveHappened: true };
   // The server cancelled the call. Cancellation by the controller is handled earlier.
   if (code === CANCELLED) return { reason: 'Unavailable', mayHaveHappened: true };
 
-  const sentence = sentences.find(([part]) => details.includes(part));
-  if (sentence !== undefined) return { reason: sentence[1], mayHaveHappened: sentence[2] };
+  const known = KNOWN_MESSAGES.find(([part]) => details.includes(part));
+  if (known !== undefined) return { reason: known[1], mayHaveHappened: known[2] };
 
   if (code === UNAVAILABLE) {
     const sent = !neverSent.test(details);
@@ -108,5 +108,5 @@ const meaning = ({ code, details }: GrpcFailure): Meaning => {
     // etcd's own errors all have this prefix, so anything else is a transport error.
     return { reason: details.includes('etcdserver:') ? 'Unavailable' : 'Unreachable', mayHaveHappened: sent };
   }
-  return codes.get(code) ?? { reason: 'Unknown', mayHaveHappened: true };
+  return FALLBACK_BY_CODE.get(code) ?? { reason: 'Unknown', mayHaveHappened: true };
 };

@@ -22,13 +22,13 @@ const serving = async (listener: RequestListener, host = '127.0.0.1') => {
 };
 
 /** A generous deadline for responses that are immediate unless the machine is busy. */
-const PATIENT = { deadlineMs: 20_000 };
+const LONG_DEADLINE = { deadlineMs: 20_000 };
 
-const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
-  await assert.rejects(call, (fault) => {
-    assert.ok(fault instanceof EtcdError);
-    assert.equal(fault.reason, reason, fault.message);
-    assert.equal(fault.mayHaveHappened, false);
+const assertRejects = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
+  await assert.rejects(call, (error) => {
+    assert.ok(error instanceof EtcdError);
+    assert.equal(error.reason, reason, error.message);
+    assert.equal(error.mayHaveHappened, false);
     return true;
   });
 };
@@ -67,12 +67,12 @@ describe('member metrics', () => {
 
 /** A string that counts how many characters are scanned. */
 const counted = (text: string) => {
-  let looked = 0;
+  let scanned = 0;
   const count =
     <T extends unknown[], R>(of: (...all: T) => R, cost: (result: R, ...all: T) => number) =>
     (...all: T): R => {
       const result = of.apply(text, all);
-      looked += cost(result, ...all);
+      scanned += cost(result, ...all);
       return result;
     };
   return {
@@ -82,7 +82,7 @@ const counted = (text: string) => {
       slice: count(text.slice, (part) => part.length),
       startsWith: count(text.startsWith, (_, prefix) => prefix.length),
     } as unknown as string,
-    looked: () => looked,
+    looked: () => scanned,
   };
 };
 
@@ -93,12 +93,12 @@ describe('malicious metrics', () => {
     ['empty lines', '\n\n\n\n\n\n\n\n'],
   ] as const) {
     test(`are parsed in linear time: ${what}`, () => {
-      const whole = piece.repeat((1024 * 1024) / piece.length);
-      const { text, looked } = counted(whole);
+      const input = piece.repeat((1024 * 1024) / piece.length);
+      const { text, looked: scanned } = counted(input);
       assert.equal(readEtcdMetrics(text).version, undefined);
       // The parser searches for a newline once, compares the line's prefix and copies the line. A lower count would
       // mean that the text was read in a way that is not instrumented.
-      assert.ok(looked() >= whole.length && looked() < 10 * whole.length, `${looked()} characters`);
+      assert.ok(scanned() >= input.length && scanned() < 10 * input.length, `${scanned()} characters`);
     });
   }
 
@@ -108,12 +108,12 @@ describe('malicious metrics', () => {
     ['bare names', 'etcd_\n'],
   ] as const) {
     test(`are rejected early if there are too many: ${what}`, async () => {
-      const whole = piece.repeat((1024 * 1024) / piece.length);
-      const { text, looked } = counted(whole);
+      const input = piece.repeat((1024 * 1024) / piece.length);
+      const { text, looked: scanned } = counted(input);
       assert.throws(() => readEtcdMetrics(text), /more than 5000 metrics/);
-      assert.ok(looked() >= 5_000 * piece.length && looked() < whole.length, `${looked()} characters`);
-      await using server = await serving((_, response) => response.end(whole));
-      await refuses(createEtcdHealthProbe().metrics(server.url, PATIENT), 'BrokenAnswer');
+      assert.ok(scanned() >= 5_000 * piece.length && scanned() < input.length, `${scanned()} characters`);
+      await using server = await serving((_, response) => response.end(input));
+      await assertRejects(createEtcdHealthProbe().metrics(server.url, LONG_DEADLINE), 'BrokenAnswer');
     });
   }
 });
@@ -129,8 +129,8 @@ describe('the health probe', () => {
         response.end('[+]data_corruption ok\n[-]linearizable_read failed: etcdserver: request timed out\n');
       }
     });
-    assert.deepEqual(await probe.livez(server.url, PATIENT), { ok: true });
-    assert.deepEqual(await probe.readyz(server.url, PATIENT), {
+    assert.deepEqual(await probe.livez(server.url, LONG_DEADLINE), { ok: true });
+    assert.deepEqual(await probe.readyz(server.url, LONG_DEADLINE), {
       ok: false,
       why: '503 [-]linearizable_read failed: etcdserver: request timed out',
     });
@@ -138,42 +138,42 @@ describe('the health probe', () => {
 
   test('connects to an IPv6 address', async () => {
     await using server = await serving((_, response) => response.end('ok'), '::1');
-    assert.deepEqual(await probe.livez(server.url, PATIENT), { ok: true });
+    assert.deepEqual(await probe.livez(server.url, LONG_DEADLINE), { ok: true });
   });
 
   test('reports an unresponsive member as Timeout, even mid-response, and stops when the caller aborts', async () => {
     await using silent = await serving(() => undefined);
-    await refuses(probe.livez(silent.url, { deadlineMs: 50 }), 'Timeout');
+    await assertRejects(probe.livez(silent.url, { deadlineMs: 50 }), 'Timeout');
     await using stuck = await serving((_, response) => {
       response.write('etcd_server_has_leader');
     });
-    await refuses(probe.metrics(stuck.url, { deadlineMs: 50 }), 'Timeout');
+    await assertRejects(probe.metrics(stuck.url, { deadlineMs: 50 }), 'Timeout');
     const caller = new AbortController();
     const call = probe.readyz(silent.url, { signal: caller.signal, deadlineMs: 60_000 });
     setTimeout(() => caller.abort(), 20);
-    await refuses(call, 'Cancelled');
+    await assertRejects(call, 'Cancelled');
   });
 
   test('reports a closed port and a broken connection as Unreachable', async () => {
     const shut = await serving(() => undefined);
     await shut[Symbol.asyncDispose]();
-    await refuses(probe.livez(shut.url, PATIENT), 'Unreachable');
+    await assertRejects(probe.livez(shut.url, LONG_DEADLINE), 'Unreachable');
     await using broken = await serving((request) => request.socket.destroy());
-    await refuses(probe.livez(broken.url, PATIENT), 'Unreachable');
+    await assertRejects(probe.livez(broken.url, LONG_DEADLINE), 'Unreachable');
   });
 
   test('does not follow redirects', async () => {
-    let asked = 0;
+    let requests = 0;
     await using secret = await serving((_, response) => {
-      asked += 1;
+      requests += 1;
       response.end(exposition);
     });
     await using server = await serving((_, response) => {
       response.writeHead(302, { location: `${secret.url}/metrics` });
       response.end();
     });
-    await refuses(probe.metrics(server.url, PATIENT), 'BrokenAnswer');
-    assert.equal(asked, 0);
+    await assertRejects(probe.metrics(server.url, LONG_DEADLINE), 'BrokenAnswer');
+    assert.equal(requests, 0);
   });
 
   test('rejects an endless response, and one that is not from etcd', async () => {
@@ -184,11 +184,11 @@ describe('the health probe', () => {
       };
       more();
     });
-    await refuses(probe.metrics(endless.url, PATIENT), 'BrokenAnswer');
+    await assertRejects(probe.metrics(endless.url, LONG_DEADLINE), 'BrokenAnswer');
     await using other = await serving((_, response) => {
       response.statusCode = 404;
       response.end('not here');
     });
-    await refuses(probe.metrics(other.url, PATIENT), 'BrokenAnswer');
+    await assertRejects(probe.metrics(other.url, LONG_DEADLINE), 'BrokenAnswer');
   });
 });

@@ -1,6 +1,6 @@
 import { plainText } from '../../../api/plain-text.ts';
 import { type EtcdCall, EtcdError, type EtcdHealthProbe, type EtcdProbe } from '../../ports/etcd.ts';
-import { AnswerTooLong, type ShortAnswer, shortAnswer } from '../short-answer.ts';
+import { type BoundedResponse, fetchBounded, ResponseTooLargeError } from '../bounded-fetch.ts';
 import { readEtcdMetrics } from './metrics-text.ts';
 
 const READ_MS = 2_000;
@@ -10,29 +10,29 @@ const MAX_METRICS_BYTES = 1024 * 1024;
 const MAX_HEALTH_BYTES = 16 * 1024;
 const MAX_REMARK_LENGTH = 512;
 
-const ask = async (
+const request = async (
   operation: 'livez' | 'readyz' | 'metrics',
   url: string,
-  mostBytes: number,
+  maxBytes: number,
   call: EtcdCall | undefined,
-): Promise<ShortAnswer> => {
+): Promise<BoundedResponse> => {
   const deadlineMs = call?.deadlineMs ?? READ_MS;
   const deadline = AbortSignal.timeout(deadlineMs);
   const signal = call?.signal === undefined ? deadline : AbortSignal.any([call.signal, deadline]);
-  const fault = (reason: EtcdError['reason'], detail: string, cause: unknown) =>
+  const createError = (reason: EtcdError['reason'], detail: string, cause: unknown) =>
     new EtcdError({ reason, operation, url, detail, mayHaveHappened: false, cause });
   try {
-    return await shortAnswer(new URL(`/${operation}`, url), mostBytes, signal);
+    return await fetchBounded(new URL(`/${operation}`, url), maxBytes, signal);
   } catch (cause) {
-    if (call?.signal?.aborted === true) throw fault('Cancelled', 'cancelled by the caller', cause);
-    if (deadline.aborted) throw fault('Timeout', `no response within ${deadlineMs} ms`, cause);
+    if (call?.signal?.aborted === true) throw createError('Cancelled', 'cancelled by the caller', cause);
+    if (deadline.aborted) throw createError('Timeout', `no response within ${deadlineMs} ms`, cause);
     const detail = cause instanceof Error ? cause.message : String(cause);
-    throw fault(cause instanceof AnswerTooLong ? 'BrokenAnswer' : 'Unreachable', detail, cause);
+    throw createError(cause instanceof ResponseTooLargeError ? 'BrokenAnswer' : 'Unreachable', detail, cause);
   }
 };
 
 const probe = async (operation: 'livez' | 'readyz', url: string, call: EtcdCall | undefined): Promise<EtcdProbe> => {
-  const { status, body } = await ask(operation, url, MAX_HEALTH_BYTES, call);
+  const { status, body } = await request(operation, url, MAX_HEALTH_BYTES, call);
   if (status === 200) return { ok: true };
   const text = body.toString('utf8');
   // etcd lists one check per line, prefixed with [+] if it passed or [-] if it failed.
@@ -45,14 +45,14 @@ export const createEtcdHealthProbe = (): EtcdHealthProbe => ({
   livez: (url, call) => probe('livez', url, call),
   readyz: (url, call) => probe('readyz', url, call),
   metrics: async (url, call) => {
-    const { status, body } = await ask('metrics', url, MAX_METRICS_BYTES, call);
-    const broken = (detail: string): EtcdError =>
+    const { status, body } = await request('metrics', url, MAX_METRICS_BYTES, call);
+    const malformed = (detail: string): EtcdError =>
       new EtcdError({ reason: 'BrokenAnswer', operation: 'metrics', url, detail, mayHaveHappened: false });
-    if (status !== 200) throw broken(`status ${status}: ${plainText(body.toString('utf8', 0, 1_000), 200)}`);
+    if (status !== 200) throw malformed(`status ${status}: ${plainText(body.toString('utf8', 0, 1_000), 200)}`);
     try {
       return readEtcdMetrics(body.toString('latin1'));
     } catch (cause) {
-      throw cause instanceof RangeError ? broken(cause.message) : cause;
+      throw cause instanceof RangeError ? malformed(cause.message) : cause;
     }
   },
 });

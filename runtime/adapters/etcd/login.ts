@@ -4,8 +4,8 @@
  */
 
 import type { EtcdAuth, EtcdEndpoint } from '../../ports/etcd.ts';
-import { meaningOf } from './errors.ts';
-import { GrpcError, Wire } from './wire.ts';
+import { EtcdChannel, GrpcError } from './channel.ts';
+import { classifyGrpcError } from './errors.ts';
 
 const AUTHENTICATE_MS = 5_000;
 /** A JWT is a few hundred characters long. The token must be valid in a header, because it is sent with every call. */
@@ -29,7 +29,7 @@ export class Login {
   }
 
   /** Concurrent calls share one login. */
-  token(wire: Wire): Token {
+  token(wire: EtcdChannel): Token {
     const { auth, token } = this.#endpoint;
     if (auth === undefined) return Promise.resolve(token);
     this.#token ??= this.#authenticate(wire, auth);
@@ -41,13 +41,13 @@ export class Login {
    * Returns true in that case, which means that the request can be retried.
    */
   forgetIfRefused(used: Token, failure: unknown): boolean {
-    if (this.#endpoint.auth === undefined || !refusesToken(failure)) return false;
+    if (this.#endpoint.auth === undefined || !isTokenRejection(failure)) return false;
     // Keep the token if a concurrent call has already refreshed it.
     if (this.#token === used) this.#token = undefined;
     return true;
   }
 
-  async #authenticate(wire: Wire, auth: EtcdAuth): Token {
+  async #authenticate(wire: EtcdChannel, auth: EtcdAuth): Token {
     try {
       const token = await logInAtMemberOrVoter(wire, auth);
       this.#isSigned = token.split('.').length === 3;
@@ -62,17 +62,17 @@ export class Login {
 }
 
 /** etcd validates the token first, so a call that fails this way had no effect. */
-const refusesToken = (failure: unknown): boolean =>
+const isTokenRejection = (failure: unknown): boolean =>
   failure instanceof GrpcError &&
   // AuthRequired: the user enabled authentication after this client had found it disabled.
-  ['InvalidAuth', 'AuthRequired'].includes(meaningOf(failure, true).reason) &&
+  ['InvalidAuth', 'AuthRequired'].includes(classifyGrpcError(failure, true).reason) &&
   !failure.details.includes('authentication failed');
 
-const logInAtMemberOrVoter = async (wire: Wire, auth: EtcdAuth): Promise<string> => {
+const logInAtMemberOrVoter = async (wire: EtcdChannel, auth: EtcdAuth): Promise<string> => {
   try {
     return await logIn(wire, auth);
   } catch (failure) {
-    const learner = failure instanceof GrpcError && meaningOf(failure, true).reason === 'NotServedByLearner';
+    const learner = failure instanceof GrpcError && classifyGrpcError(failure, true).reason === 'NotServedByLearner';
     if (!learner) throw failure;
     // A learner accepts tokens issued by voters, which are replicated through the Raft log.
     return logInAtVoter(auth, failure);
@@ -80,16 +80,17 @@ const logInAtMemberOrVoter = async (wire: Wire, auth: EtcdAuth): Promise<string>
 };
 
 /** The first voter to respond decides, because the others would reject the same password. */
-const logInAtVoter = async (auth: EtcdAuth, refused: GrpcError): Promise<string> => {
-  let failure: unknown = refused;
-  for (const place of auth.loginAt?.() ?? []) {
-    const voter = new Wire(place);
+const logInAtVoter = async (auth: EtcdAuth, learnerError: GrpcError): Promise<string> => {
+  let failure: unknown = learnerError;
+  for (const endpoint of auth.loginAt?.() ?? []) {
+    const voter = new EtcdChannel(endpoint);
     try {
       return await logIn(voter, auth);
     } catch (cause) {
       failure = cause;
-      const silent = cause instanceof GrpcError && ['Unreachable', 'Timeout'].includes(meaningOf(cause, true).reason);
-      if (!silent) break;
+      const isUnreachable =
+        cause instanceof GrpcError && ['Unreachable', 'Timeout'].includes(classifyGrpcError(cause, true).reason);
+      if (!isUnreachable) break;
     } finally {
       voter.close();
     }
@@ -98,7 +99,7 @@ const logInAtVoter = async (auth: EtcdAuth, refused: GrpcError): Promise<string>
 };
 
 /** Has its own deadline because it is shared by calls with different deadlines. */
-const logIn = async (wire: Wire, { username, password }: EtcdAuth): Promise<string> => {
+const logIn = async (wire: EtcdChannel, { username, password }: EtcdAuth): Promise<string> => {
   const { answer } = await wire.unary<{ token: string }>(
     'Auth',
     'Authenticate',

@@ -12,7 +12,7 @@ import { freePorts } from '../../../test/free-ports.ts';
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
 import { createEtcdClients } from './clients.ts';
 import { createMemberClient } from './member-client.ts';
-import { faultOf, frame, header, type Reply, Stub, tokenAnswer } from './stub-member.fixture.ts';
+import { expectEtcdError, frame, header, type Reply, Stub, tokenResponse } from './stub-member.fixture.ts';
 
 describe('a member or cluster ID', () => {
   test('is an unsigned 64-bit value without leading zeros', async () => {
@@ -20,7 +20,7 @@ describe('a member or cluster ID', () => {
     // Header: cluster 2^64-1. One member: ID 2^63+1; another: ID 16.
     const highest = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01];
     const high = [0x81, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01];
-    stub.answer = () => ({
+    stub.respond = () => ({
       grpcStatus: 0,
       body: Buffer.from([0x0a, 0x0b, 0x08, ...highest, 0x12, 0x0b, 0x08, ...high, 0x12, 0x02, 0x08, 0x10]),
     });
@@ -36,7 +36,7 @@ describe('a member or cluster ID', () => {
 });
 
 describe('a membership change', () => {
-  const badDays: readonly (readonly [
+  const failureModes: readonly (readonly [
     string,
     (stream: http2.ServerHttp2Stream) => Reply | undefined,
     EtcdErrorReason,
@@ -71,15 +71,15 @@ describe('a membership change', () => {
     ],
     ['there is no response', () => undefined, 'Timeout'],
   ];
-  for (const [what, reply, reason] of badDays) {
+  for (const [what, reply, reason] of failureModes) {
     test(`is sent exactly once when ${what}`, async () => {
       await using stub = await Stub.listen();
-      stub.answer = (_, stream) => reply(stream);
+      stub.respond = (_, stream) => reply(stream);
       const client = createMemberClient({ url: stub.url });
-      const fault = await faultOf(client.memberAddLearner(['http://new:2380'], { deadlineMs: 400 }));
-      assert.equal(fault.reason, reason, fault.message);
-      assert.equal(fault.operation, 'memberAddLearner');
-      assert.equal(fault.url, stub.url);
+      const error = await expectEtcdError(client.memberAddLearner(['http://new:2380'], { deadlineMs: 400 }));
+      assert.equal(error.reason, reason, error.message);
+      assert.equal(error.operation, 'memberAddLearner');
+      assert.equal(error.url, stub.url);
       // Long enough to reveal a retry after etcd3's or gRPC's own backoff.
       await delay(150);
       assert.deepEqual(stub.paths(), ['/etcdserverpb.Cluster/MemberAdd']);
@@ -89,14 +89,14 @@ describe('a membership change', () => {
 
   test('may have been applied if the connection breaks, but not if it was never established', async () => {
     await using stub = await Stub.listen();
-    stub.answer = (_, stream) => {
+    stub.respond = (_, stream) => {
       stream.session?.destroy();
       return undefined;
     };
     const client = createMemberClient({ url: stub.url });
-    assert.equal((await faultOf(client.memberRemove('abc'))).mayHaveHappened, true);
+    assert.equal((await expectEtcdError(client.memberRemove('abc'))).mayHaveHappened, true);
     await stub[Symbol.asyncDispose]();
-    const refused = await faultOf(client.memberRemove('abc'));
+    const refused = await expectEtcdError(client.memberRemove('abc'));
     assert.equal(refused.reason, 'Unreachable');
     assert.equal(refused.mayHaveHappened, false);
     client.close();
@@ -104,14 +104,14 @@ describe('a membership change', () => {
 });
 
 describe('a connection to a member', () => {
-  const ask = (stub: Stub, idleMs?: number) => {
-    stub.answer = () => ({ grpcStatus: 0, body: header });
+  const connect = (stub: Stub, idleMs?: number) => {
+    stub.respond = () => ({ grpcStatus: 0, body: header });
     return createMemberClient({ url: stub.url }, { idleMs });
   };
 
   test('is opened by the first call and shared by all services', async () => {
     await using stub = await Stub.listen();
-    const client = ask(stub);
+    const client = connect(stub);
     await delay(30);
     assert.equal(stub.connections, 0);
     await client.memberList({ linearizable: true });
@@ -125,7 +125,7 @@ describe('a connection to a member', () => {
 
   test('is closed when idle and reopened by the next call', async () => {
     await using stub = await Stub.listen();
-    const client = ask(stub, 20);
+    const client = connect(stub, 20);
     await client.alarms();
     await stub.allDisconnected();
     await client.alarms();
@@ -135,7 +135,7 @@ describe('a connection to a member', () => {
 
   test('is closed after each call if the idle timeout is 0', async () => {
     await using stub = await Stub.listen();
-    const client = ask(stub, 0);
+    const client = connect(stub, 0);
     for (let i = 0; i < 3; i += 1) {
       await client.alarms();
       await stub.allDisconnected();
@@ -147,23 +147,23 @@ describe('a connection to a member', () => {
   test("is retried immediately after being refused, without gRPC's backoff", async () => {
     const [port] = await freePorts(1);
     const client = createMemberClient({ url: `http://127.0.0.1:${port}` });
-    for (let i = 0; i < 5; i += 1) assert.equal((await faultOf(client.alarms())).reason, 'Unreachable');
+    for (let i = 0; i < 5; i += 1) assert.equal((await expectEtcdError(client.alarms())).reason, 'Unreachable');
     await using back = await Stub.listen('127.0.0.1', undefined, port);
-    back.answer = () => ({ grpcStatus: 0, body: header });
+    back.respond = () => ({ grpcStatus: 0, body: header });
     await client.alarms();
     client.close();
   });
 
   test('supports IPv6 addresses', async () => {
     await using stub = await Stub.listen('::1');
-    const client = ask(stub);
+    const client = connect(stub);
     await client.alarms();
     client.close();
   });
 
   test('ignores proxy environment variables', async () => {
     await using stub = await Stub.listen();
-    const client = ask(stub);
+    const client = connect(stub);
     process.env.grpc_proxy = 'http://127.0.0.1:9';
     try {
       await client.alarms();
@@ -175,7 +175,7 @@ describe('a connection to a member', () => {
 
   test('leaks no listeners on an AbortSignal that is reused for many calls', async () => {
     await using stub = await Stub.listen();
-    const client = ask(stub);
+    const client = connect(stub);
     const { signal } = new AbortController();
     for (let i = 0; i < 50; i += 1) await client.alarms({ signal });
     assert.equal(getEventListeners(signal, 'abort').length, 0);
@@ -187,45 +187,45 @@ describe('a token', () => {
   test('is requested once for many calls, and again after etcd rejects it', async () => {
     await using stub = await Stub.listen();
     let valid = 'first';
-    stub.answer = ({ path, token }) => {
-      if (path.endsWith('/Authenticate')) return { grpcStatus: 0, body: tokenAnswer(valid) };
+    stub.respond = ({ path, token }) => {
+      if (path.endsWith('/Authenticate')) return { grpcStatus: 0, body: tokenResponse(valid) };
       return token === valid
         ? { grpcStatus: 0, body: header }
         : { grpcStatus: 16, message: 'etcdserver: invalid auth token' };
     };
     const client = createMemberClient({ url: stub.url, auth: { username: 'root', password: 'secret-word' } });
-    const asked = () => stub.paths().filter((path) => path.endsWith('/Authenticate')).length;
+    const logins = () => stub.paths().filter((path) => path.endsWith('/Authenticate')).length;
     await Promise.all(Array.from({ length: 10 }, () => client.alarms()));
-    assert.equal(asked(), 1);
+    assert.equal(logins(), 1);
     valid = 'second';
     await Promise.all(Array.from({ length: 10 }, () => client.memberRemove('abc')));
-    assert.ok(asked() >= 2);
-    const before = asked();
+    assert.ok(logins() >= 2);
+    const before = logins();
     await client.alarms();
-    assert.equal(asked(), before);
+    assert.equal(logins(), before);
     client.close();
   });
 
   test('fails the call if etcd rejects it when fresh, without leaking the password in the error', async () => {
     await using stub = await Stub.listen();
-    stub.answer = ({ path }) =>
+    stub.respond = ({ path }) =>
       path.endsWith('/Authenticate')
-        ? { grpcStatus: 0, body: tokenAnswer('t') }
+        ? { grpcStatus: 0, body: tokenResponse('t') }
         : { grpcStatus: 16, message: 'etcdserver: invalid auth token' };
     const client = createMemberClient({ url: stub.url, auth: { username: 'root', password: 'secret-word' } });
-    const fault = await faultOf(client.memberRemove('abc'));
-    assert.equal(fault.reason, 'InvalidAuth');
+    const error = await expectEtcdError(client.memberRemove('abc'));
+    assert.equal(error.reason, 'InvalidAuth');
     assert.equal(stub.paths().filter((path) => path.endsWith('/MemberRemove')).length, 2);
-    assert.equal(`${fault.message}${fault.stack}${String(fault.cause)}`.includes('secret-word'), false);
+    assert.equal(`${error.message}${error.stack}${String(error.cause)}`.includes('secret-word'), false);
     client.close();
   });
 
   test('that never arrives does not delay a call beyond its deadline', async () => {
     await using stub = await Stub.listen();
-    stub.answer = () => undefined;
+    stub.respond = () => undefined;
     const client = createMemberClient({ url: stub.url, auth: { username: 'root', password: 'secret-word' } });
     const began = performance.now();
-    assert.equal((await faultOf(client.status({ deadlineMs: 100 }))).reason, 'Timeout');
+    assert.equal((await expectEtcdError(client.status({ deadlineMs: 100 }))).reason, 'Timeout');
     assert.ok(performance.now() - began < 1_000);
     client.close();
   });
@@ -238,7 +238,7 @@ describe('a snapshot', () => {
     return frame(Buffer.concat([Buffer.from([...left, 0x1a, ...varint(blob.length)]), blob]));
   };
   const streaming = (stub: Stub, send: (stream: http2.ServerHttp2Stream) => void) => {
-    stub.answer = (_, stream) => {
+    stub.respond = (_, stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 }));
       send(stream);
@@ -255,23 +255,23 @@ describe('a snapshot', () => {
   test('fails if it is truncated, even though gRPC reports success', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.end(piece(100, Buffer.alloc(10))));
-    const fault = await faultOf(drain(client.snapshot()));
-    assert.equal(fault.reason, 'BrokenAnswer');
-    assert.match(fault.message, /100 bytes early/);
+    const error = await expectEtcdError(drain(client.snapshot()));
+    assert.equal(error.reason, 'BrokenAnswer');
+    assert.match(error.message, /100 bytes early/);
     client.close();
   });
 
   test('fails if it is empty', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.end());
-    assert.equal((await faultOf(drain(client.snapshot()))).reason, 'BrokenAnswer');
+    assert.equal((await expectEtcdError(drain(client.snapshot()))).reason, 'BrokenAnswer');
     client.close();
   });
 
   test('fails with Timeout if the stream stalls', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.write(piece(100, Buffer.alloc(10))));
-    assert.equal((await faultOf(drain(client.snapshot({ deadlineMs: 100 })))).reason, 'Timeout');
+    assert.equal((await expectEtcdError(drain(client.snapshot({ deadlineMs: 100 })))).reason, 'Timeout');
     client.close();
   });
 
@@ -293,8 +293,8 @@ describe('a snapshot', () => {
   test('may take longer than its deadline after etcd has rejected the first token', async () => {
     await using stub = await Stub.listen();
     let logins = 0;
-    stub.answer = ({ path, token }, stream) => {
-      if (path.endsWith('/Authenticate')) return { grpcStatus: 0, body: tokenAnswer(`t${++logins}`) };
+    stub.respond = ({ path, token }, stream) => {
+      if (path.endsWith('/Authenticate')) return { grpcStatus: 0, body: tokenResponse(`t${++logins}`) };
       if (token === 't1') return { grpcStatus: 16, message: 'etcdserver: invalid auth token' };
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 }));
@@ -354,7 +354,7 @@ describe('a snapshot', () => {
     const caller = new AbortController();
     const reading = drain(client.snapshot({ signal: caller.signal }));
     setTimeout(() => caller.abort(), 50);
-    assert.equal((await faultOf(reading)).reason, 'Cancelled');
+    assert.equal((await expectEtcdError(reading)).reason, 'Cancelled');
     await ended.promise;
     client.close();
   });
@@ -433,7 +433,7 @@ describe('TLS', () => {
 
   test("verifies the name in a member's certificate when connecting by IP address", async () => {
     await using stub = await Stub.listen('127.0.0.1', await serverOptions());
-    stub.answer = () => ({ grpcStatus: 0, body: header });
+    stub.respond = () => ({ grpcStatus: 0, body: header });
     const client = createMemberClient(await endpoint(stub.url, 'ours', 'client', 'blue-0-a.blue.shop.svc'));
     await client.alarms();
     client.close();
@@ -449,10 +449,10 @@ describe('TLS', () => {
   for (const [what, ca, identity, serverName] of refused) {
     test(`fails with ${what}`, async () => {
       await using stub = await Stub.listen('127.0.0.1', await serverOptions());
-      stub.answer = () => ({ grpcStatus: 0, body: header });
+      stub.respond = () => ({ grpcStatus: 0, body: header });
       const client = createMemberClient(await endpoint(stub.url, ca, identity, serverName));
-      const fault = await faultOf(client.memberRemove('abc', { deadlineMs: 20_000 }));
-      assert.ok(fault.reason === 'TlsRefused' || (fault.reason === 'Unreachable' && ca === 'ours'), fault.message);
+      const error = await expectEtcdError(client.memberRemove('abc', { deadlineMs: 20_000 }));
+      assert.ok(error.reason === 'TlsRefused' || (error.reason === 'Unreachable' && ca === 'ours'), error.message);
       assert.deepEqual(stub.paths(), []);
       client.close();
     });
@@ -462,7 +462,7 @@ describe('TLS', () => {
     await using stub = await Stub.listen();
     const wrong = await endpoint(stub.url, 'ours', undefined, 'blue-0-a.blue.shop.svc');
     const client = createMemberClient({ ...wrong, auth: { username: 'root', password: 'secret-word' } });
-    await faultOf(client.status({ deadlineMs: 300 }));
+    await expectEtcdError(client.status({ deadlineMs: 300 }));
     assert.deepEqual(stub.paths(), []);
     client.close();
   });
@@ -494,13 +494,13 @@ describe('shared clients', () => {
   test("are closed when their member is removed, while other members' clients stay open", async () => {
     await using gone = await Stub.listen();
     await using stays = await Stub.listen();
-    for (const stub of [gone, stays]) stub.answer = () => ({ grpcStatus: 0, body: header });
+    for (const stub of [gone, stays]) stub.respond = () => ({ grpcStatus: 0, body: header });
     const clients = createEtcdClients();
     const old = clients.at({ url: gone.url });
     await Promise.all([old.alarms(), clients.at({ url: stays.url }).alarms()]);
     clients.forget(gone.url);
     await gone.allDisconnected();
-    assert.equal((await faultOf(old.alarms())).reason, 'Closed');
+    assert.equal((await expectEtcdError(old.alarms())).reason, 'Closed');
     assert.notEqual(clients.at({ url: gone.url }), old);
     await clients.at({ url: stays.url }).alarms();
     assert.equal(stays.connections, 1);

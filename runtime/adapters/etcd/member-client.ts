@@ -19,18 +19,18 @@ import {
   type EtcdMemberClient,
   type EtcdSnapshotChunk,
 } from '../../ports/etcd.ts';
-import { amount, hex, MAX_VERSION_LENGTH, toMembership, toStatus } from './answers.ts';
+import { GrpcError } from './channel.ts';
 import { Login } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import { type Method, type Operation, requestStream, type Session, sendRequest } from './request.ts';
-import { SharedWire } from './shared-wire.ts';
-import { GrpcError } from './wire.ts';
+import { hex, MAX_VERSION_LENGTH, parseNonNegative, toMembership, toStatus } from './responses.ts';
+import { SharedChannel } from './shared-channel.ts';
 
 const READ_MS = 2_000;
 const CHANGE_MS = 5_000;
 const SCAN_MS = 30_000;
 const DEFRAGMENT_MS = 60_000;
-const SNAPSHOT_SILENCE_MS = 30_000;
+const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
 
 /** Numeric enum values, because etcd3 silently sends 0 for a name that it spells differently. */
 const ALARM_ACTION = { get: 0, deactivate: 2 };
@@ -58,14 +58,16 @@ const change = (name: string, call: EtcdCall | undefined, deadlineMs = CHANGE_MS
 });
 
 /** Detects a truncated stream, which gRPC reports as a success. */
-async function* toChunks(pieces: AsyncIterable<ISnapshotResponse>): AsyncGenerator<EtcdSnapshotChunk, void, undefined> {
-  let left: bigint | undefined;
-  for await (const piece of pieces) {
-    left = BigInt(piece.remaining_bytes);
-    yield { blob: piece.blob, remainingBytes: left };
+async function* toChunks(
+  messages: AsyncIterable<ISnapshotResponse>,
+): AsyncGenerator<EtcdSnapshotChunk, void, undefined> {
+  let remaining: bigint | undefined;
+  for await (const message of messages) {
+    remaining = BigInt(message.remaining_bytes);
+    yield { blob: message.blob, remainingBytes: remaining };
   }
-  if (left === 0n) return;
-  const what = left === undefined ? 'the stream was empty' : `the stream ended ${left} bytes early`;
+  if (remaining === 0n) return;
+  const what = remaining === undefined ? 'the stream was empty' : `the stream ended ${remaining} bytes early`;
   throw new GrpcError({ code: 13, details: what });
 }
 
@@ -76,14 +78,14 @@ const ZERO = Buffer.alloc(1);
 export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient => {
   const { url } = endpoint;
   const closing = new AbortController();
-  const sharedWire = new SharedWire(endpoint, options.idleMs ?? 120_000);
-  const session: Session = { url, sharedWire, login: new Login(endpoint), closed: closing.signal };
+  const sharedChannel = new SharedChannel(endpoint, options.idleMs ?? 120_000);
+  const session: Session = { url, sharedChannel, login: new Login(endpoint), closed: closing.signal };
 
-  const ask = <TResponse, T>(
+  const send = <TResponse, T>(
     operation: Operation,
     method: Method,
     request: object,
-    toResult: (answer: TResponse, fields: MessageFields) => T,
+    toResult: (response: TResponse, fields: MessageFields) => T,
   ): Promise<T> => sendRequest(session, operation, method, request, toResult);
 
   const toDecimal = (operation: Operation, id: string): string => {
@@ -101,54 +103,54 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
     url,
 
     status: async (call) => {
-      const status = await ask(read('status', call), ['Maintenance', 'Status'], {}, toStatus);
+      const status = await send(read('status', call), ['Maintenance', 'Status'], {}, toStatus);
       return session.login.isSigned ? { ...status, signsTokens: true } : status;
     },
 
     memberList: ({ linearizable }, call) =>
-      ask(read('memberList', call), ['Cluster', 'MemberList'], { linearizable }, toMembership),
+      send(read('memberList', call), ['Cluster', 'MemberList'], { linearizable }, toMembership),
 
     memberAddLearner: (peerURLs, call) =>
-      ask(
+      send(
         change('memberAddLearner', call),
         ['Cluster', 'MemberAdd'],
         { peerURLs, isLearner: true },
-        (answer: IMemberAddResponse) => ({ memberId: hex(answer.member.ID), membership: toMembership(answer) }),
+        (response: IMemberAddResponse) => ({ memberId: hex(response.member.ID), membership: toMembership(response) }),
       ),
 
     memberPromote: async (id, call) => {
       const operation = change('memberPromote', call);
-      return ask(operation, ['Cluster', 'MemberPromote'], { ID: toDecimal(operation, id) }, toMembership);
+      return send(operation, ['Cluster', 'MemberPromote'], { ID: toDecimal(operation, id) }, toMembership);
     },
 
     memberRemove: async (id, call) => {
       const operation = change('memberRemove', call);
-      return ask(operation, ['Cluster', 'MemberRemove'], { ID: toDecimal(operation, id) }, toMembership);
+      return send(operation, ['Cluster', 'MemberRemove'], { ID: toDecimal(operation, id) }, toMembership);
     },
 
     moveLeader: async (target, call) => {
       const operation = change('moveLeader', call);
       const request = { targetID: toDecimal(operation, target) };
-      return ask(operation, ['Maintenance', 'MoveLeader'], request, () => undefined);
+      return send(operation, ['Maintenance', 'MoveLeader'], request, () => undefined);
     },
 
     memberUpdate: async (id, peerURLs, call) => {
       const operation = change('memberUpdate', call);
-      return ask(operation, ['Cluster', 'MemberUpdate'], { ID: toDecimal(operation, id), peerURLs }, toMembership);
+      return send(operation, ['Cluster', 'MemberUpdate'], { ID: toDecimal(operation, id), peerURLs }, toMembership);
     },
 
     authStatus: async (call) => {
       try {
         const operation = read('authStatus', call);
-        const enabled = await ask(
+        const enabled = await send(
           operation,
           ['Auth', 'AuthStatus'],
           {},
-          (answer: { enabled?: boolean }) => answer.enabled === true,
+          (response: { enabled?: boolean }) => response.enabled === true,
         );
         if (!enabled) return 'off';
         // etcd 3.7 allows any client to call AuthStatus, but reading the root user requires the root role.
-        return await ask(operation, ['Auth', 'UserGet'], { name: 'root' }, () => 'onForRoot' as const);
+        return await send(operation, ['Auth', 'UserGet'], { name: 'root' }, () => 'onForRoot' as const);
       } catch (failure) {
         // etcd rejects these requests only if authentication is enabled and the client is not root.
         if (failure instanceof EtcdError && ['AuthRequired', 'PermissionDenied'].includes(failure.reason)) {
@@ -158,29 +160,29 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       }
     },
     authRevision: (call) =>
-      ask(
+      send(
         read('authRevision', call),
         ['Auth', 'AuthStatus'],
         {},
         (_, fields) => fields.number(AUTH_STATUS_REVISION) ?? 0n,
       ),
-    authEnable: (call) => ask(change('authEnable', call), ['Auth', 'AuthEnable'], {}, () => undefined),
-    authDisable: (call) => ask(change('authDisable', call), ['Auth', 'AuthDisable'], {}, () => undefined),
+    authEnable: (call) => send(change('authEnable', call), ['Auth', 'AuthEnable'], {}, () => undefined),
+    authDisable: (call) => send(change('authDisable', call), ['Auth', 'AuthDisable'], {}, () => undefined),
     userAdd: (name, password, call) =>
-      ask(change('userAdd', call), ['Auth', 'UserAdd'], { name, password }, () => undefined),
+      send(change('userAdd', call), ['Auth', 'UserAdd'], { name, password }, () => undefined),
     userChangePassword: (name, password, call) =>
-      ask(change('userChangePassword', call), ['Auth', 'UserChangePassword'], { name, password }, () => undefined),
+      send(change('userChangePassword', call), ['Auth', 'UserChangePassword'], { name, password }, () => undefined),
     userGrantRole: (user, role, call) =>
-      ask(change('userGrantRole', call), ['Auth', 'UserGrantRole'], { user, role }, () => undefined),
-    roleAdd: (name, call) => ask(change('roleAdd', call), ['Auth', 'RoleAdd'], { name }, () => undefined),
+      send(change('userGrantRole', call), ['Auth', 'UserGrantRole'], { user, role }, () => undefined),
+    roleAdd: (name, call) => send(change('roleAdd', call), ['Auth', 'RoleAdd'], { name }, () => undefined),
 
     alarms: (call) =>
-      ask(
+      send(
         read('alarms', call),
         ['Maintenance', 'Alarm'],
         { action: ALARM_ACTION.get },
-        (answer: IAlarmResponse): readonly EtcdAlarm[] =>
-          answer.alarms.flatMap(({ memberID, alarm }) => {
+        (response: IAlarmResponse): readonly EtcdAlarm[] =>
+          response.alarms.flatMap(({ memberID, alarm }) => {
             const kind = alarm.toUpperCase();
             return kind === 'NOSPACE' || kind === 'CORRUPT' ? [{ memberId: hex(memberID), alarm: kind }] : [];
           }),
@@ -193,24 +195,25 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
         memberID: toDecimal(operation, memberId),
         alarm: ALARM[alarm],
       };
-      return ask(operation, ['Maintenance', 'Alarm'], request, () => undefined);
+      return send(operation, ['Maintenance', 'Alarm'], request, () => undefined);
     },
 
     hashKv: (revision, call) =>
-      ask(
+      send(
         read('hashKv', call, SCAN_MS),
         ['Maintenance', 'HashKV'],
         { revision: revision.toString() },
-        (answer: IHashKVResponse, fields) => ({
-          hash: Number(answer.hash),
-          compactRevision: BigInt(answer.compact_revision),
+        (response: IHashKVResponse, fields) => ({
+          hash: Number(response.hash),
+          compactRevision: BigInt(response.compact_revision),
           hashRevision:
-            fields.number(HASH_KV_HASH_REVISION) ?? (revision === 0n ? amount(answer.header.revision) : revision),
+            fields.number(HASH_KV_HASH_REVISION) ??
+            (revision === 0n ? parseNonNegative(response.header.revision) : revision),
         }),
       ),
 
     countKeys: (revision, call) =>
-      ask(
+      send(
         read('countKeys', call, SCAN_MS),
         ['KV', 'Range'],
         {
@@ -224,7 +227,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       ),
 
     keySizes: (after, limit, call) =>
-      ask(
+      send(
         read('keySizes', call, SCAN_MS),
         ['KV', 'Range'],
         // Appending a zero byte gives the smallest key greater than `after`.
@@ -238,26 +241,32 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       ),
 
     defragment: (call) =>
-      ask(change('defragment', call, DEFRAGMENT_MS), ['Maintenance', 'Defragment'], {}, () => undefined),
+      send(change('defragment', call, DEFRAGMENT_MS), ['Maintenance', 'Defragment'], {}, () => undefined),
 
     compact: (revision, call) => {
       const request = { revision: revision.toString(), physical: true };
-      return ask(change('compact', call, SCAN_MS), ['KV', 'Compact'], request, () => undefined);
+      return send(change('compact', call, SCAN_MS), ['KV', 'Compact'], request, () => undefined);
     },
 
     downgrade: (action, target, call) =>
-      ask(
+      send(
         { ...change('downgrade', call), writes: action !== 'validate' },
         ['Maintenance', 'Downgrade'],
         { action: DOWNGRADE[action], version: target },
-        (answer: IDowngradeResponse) => plainText(answer.version, MAX_VERSION_LENGTH),
+        (response: IDowngradeResponse) => plainText(response.version, MAX_VERSION_LENGTH),
       ),
 
     snapshot: (call) =>
-      requestStream(session, read('snapshot', call, SNAPSHOT_SILENCE_MS), ['Maintenance', 'Snapshot'], {}, toChunks),
+      requestStream(
+        session,
+        read('snapshot', call, SNAPSHOT_IDLE_TIMEOUT_MS),
+        ['Maintenance', 'Snapshot'],
+        {},
+        toChunks,
+      ),
 
     get: (key, call) =>
-      ask(
+      send(
         read('get', call),
         ['KV', 'Range'],
         { key: Buffer.from(key), serializable: call?.serializable === true },
@@ -266,21 +275,21 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       ),
 
     put: (key, value, call) =>
-      ask(
+      send(
         change('put', call),
         ['KV', 'Put'],
         { key: Buffer.from(key), value: Buffer.from(value) },
-        (answer: IPutResponse) => BigInt(answer.header.revision),
+        (response: IPutResponse) => BigInt(response.header.revision),
       ),
 
     delete: (key, call) =>
-      ask(change('delete', call), ['KV', 'DeleteRange'], { key: Buffer.from(key) }, (answer: IDeleteRangeResponse) =>
-        Number(answer.deleted),
+      send(change('delete', call), ['KV', 'DeleteRange'], { key: Buffer.from(key) }, (response: IDeleteRangeResponse) =>
+        Number(response.deleted),
       ),
 
     close: () => {
       closing.abort();
-      sharedWire.disconnect();
+      sharedChannel.disconnect();
     },
   };
 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fc } from '../../../test/property.ts';
-import { messageFields } from './message-fields.ts';
+import { parseMessageFields } from './message-fields.ts';
 
 const varint = (value: bigint): number[] => {
   const bytes: number[] = [];
@@ -34,7 +34,7 @@ describe('the fields of a protobuf message', () => {
             ...varint((BigInt(field) << 3n) | 1n),
             ...[1, 2, 3, 4, 5, 6, 7, 8],
           ]);
-          const fields = messageFields(
+          const fields = parseMessageFields(
             Uint8Array.from([...noise, ...textField(11, version), ...noise, ...numberField(12, quota)]),
           );
           assert.equal(fields.text(11), Buffer.from(version).toString());
@@ -45,23 +45,23 @@ describe('the fields of a protobuf message', () => {
   });
 
   test('are undefined if the message lacks them', () => {
-    const fields = messageFields(Uint8Array.from(numberField(3, 7n)));
+    const fields = parseMessageFields(Uint8Array.from(numberField(3, 7n)));
     assert.equal(fields.number(12), undefined);
     assert.equal(fields.text(11), undefined);
-    assert.equal(messageFields(new Uint8Array()).number(3), undefined);
+    assert.equal(parseMessageFields(new Uint8Array()).number(3), undefined);
   });
 
   test('are never read past the end: truncated or random input throws or yields fewer fields, and always terminates', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         try {
-          messageFields(bytes);
+          parseMessageFields(bytes);
         } catch (error) {
           assert.ok(error instanceof RangeError);
         }
       }),
     );
-    assert.throws(() => messageFields(Uint8Array.from([0x5a, 0x05, 0x33])), RangeError);
-    assert.throws(() => messageFields(Uint8Array.from([0x60, 0xff])), RangeError);
+    assert.throws(() => parseMessageFields(Uint8Array.from([0x5a, 0x05, 0x33])), RangeError);
+    assert.throws(() => parseMessageFields(Uint8Array.from([0x60, 0xff])), RangeError);
   });
 });

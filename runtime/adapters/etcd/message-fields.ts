@@ -26,7 +26,7 @@ const MAX_FIELDS = 1_000;
  * Integers are read as unsigned 64-bit values, and the last value of a repeated field wins. Throws a RangeError if the
  * message is malformed or has more than {@link MAX_FIELDS} fields.
  */
-export const messageFields = (message: Uint8Array): MessageFields => {
+export const parseMessageFields = (message: Uint8Array): MessageFields => {
   const numbers = new Map<number, bigint>();
   const strings = new Map<number, Uint8Array>();
   let at = 0;
@@ -72,7 +72,7 @@ export const messageFields = (message: Uint8Array): MessageFields => {
     },
     message: (field) => {
       const bytes = strings.get(field);
-      return bytes === undefined ? undefined : messageFields(bytes);
+      return bytes === undefined ? undefined : parseMessageFields(bytes);
     },
   };
 };

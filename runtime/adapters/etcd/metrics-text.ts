@@ -28,7 +28,7 @@ const NAMES: ReadonlySet<string> = new Set([...VALUES, ...Object.keys(LABELS)]);
 type Sample = { readonly name: Name; readonly labels: string; readonly value: string };
 
 /** Returns undefined for comments and for metrics that are not needed. */
-const sampleOf = (line: string): Sample | undefined => {
+const parseSample = (line: string): Sample | undefined => {
   const space = line.indexOf(' ');
   const brace = line.indexOf('{');
   const labelled = brace >= 0 && (space < 0 || brace < space);
@@ -43,7 +43,7 @@ const sampleOf = (line: string): Sample | undefined => {
   return { name: name as Name, labels: labelled ? line.slice(brace + 1, end) : '', value };
 };
 
-const labelIn = (labels: string, name: string): string | undefined => {
+const findLabel = (labels: string, name: string): string | undefined => {
   const start = labels.indexOf(`${name}="`);
   if (start < 0) return undefined;
   const from = start + name.length + 2;
@@ -59,7 +59,7 @@ const nextLine = (text: string, from: number): number => {
   return newline < 0 ? text.length : newline + 1;
 };
 
-const samplesIn = (text: string): ReadonlyMap<Name, string> => {
+const parseSamples = (text: string): ReadonlyMap<Name, string> => {
   const found = new Map<Name, string>();
   let count = 0;
   for (let at = text.startsWith(PREFIX) ? 0 : nextLine(text, 0); at < text.length; at = nextLine(text, at)) {
@@ -67,18 +67,19 @@ const samplesIn = (text: string): ReadonlyMap<Name, string> => {
     if (count > MAX_METRICS) throw new RangeError(`the response has more than ${MAX_METRICS} metrics`);
     const newline = text.indexOf('\n', at);
     const end = newline < 0 ? text.length : newline;
-    const sample = end - at > MAX_LINE_LENGTH ? undefined : sampleOf(text.slice(at, end));
+    const sample = end - at > MAX_LINE_LENGTH ? undefined : parseSample(text.slice(at, end));
     if (sample === undefined || found.has(sample.name)) continue;
     const label = sample.name in LABELS ? LABELS[sample.name as keyof typeof LABELS] : undefined;
     // After a version change, the old label remains as a series with value 0. Only the series with value 1 is current.
-    const value = label === undefined ? sample.value : sample.value === '1' ? labelIn(sample.labels, label) : undefined;
+    const value =
+      label === undefined ? sample.value : sample.value === '1' ? findLabel(sample.labels, label) : undefined;
     if (value !== undefined) found.set(sample.name, value);
   }
   return found;
 };
 
 /** Prometheus formats large gauges as `8.589934592e+09`, which a double represents exactly up to 2^53. */
-const wholeNumber = (sample: string | undefined): bigint | undefined => {
+const parseInteger = (sample: string | undefined): bigint | undefined => {
   if (sample === undefined) return undefined;
   if (/^\d{1,19}$/.test(sample)) return BigInt(sample);
   const value = Number(sample);
@@ -87,7 +88,7 @@ const wholeNumber = (sample: string | undefined): bigint | undefined => {
 
 /** Throws a RangeError if the text has implausibly many metrics. */
 export const readEtcdMetrics = (text: string): EtcdMetrics => {
-  const samples = samplesIn(text);
+  const samples = parseSamples(text);
   const flag = (name: Name): boolean | undefined => {
     const value = samples.get(name);
     return value === undefined ? undefined : Number(value) === 1;
@@ -98,7 +99,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     isLearner: flag('etcd_server_is_learner'),
     version: samples.get('etcd_server_version'),
     clusterVersion: samples.get('etcd_cluster_version'),
-    currentRevision: wholeNumber(samples.get('etcd_debugging_mvcc_current_revision')),
-    quotaBackendBytes: wholeNumber(samples.get('etcd_server_quota_backend_bytes')),
+    currentRevision: parseInteger(samples.get('etcd_debugging_mvcc_current_revision')),
+    quotaBackendBytes: parseInteger(samples.get('etcd_server_quota_backend_bytes')),
   };
 };

@@ -4,16 +4,16 @@
  */
 
 import { EtcdError } from '../../ports/etcd.ts';
-import { meaningOf, tlsCause } from './errors.ts';
+import { type EtcdChannel, GrpcError, type InFlightRequest, type ServiceName, toGrpcError } from './channel.ts';
+import { classifyGrpcError, tlsCause } from './errors.ts';
 import type { Login, Token } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
-import type { SharedWire } from './shared-wire.ts';
-import { GrpcError, grpcError, type Sent, type ServiceName, type Wire } from './wire.ts';
+import type { SharedChannel } from './shared-channel.ts';
 
 /** State shared by all requests of one client. */
 export type Session = {
   readonly url: string;
-  readonly sharedWire: SharedWire;
+  readonly sharedChannel: SharedChannel;
   readonly login: Login;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
@@ -76,18 +76,18 @@ export async function* requestStream<TMessage, T>(
   const { login } = session;
   const { deadlineMs } = operation;
   const call = new Call(session, operation);
-  let answered = false;
-  let silent = false;
+  let received = false;
+  let timedOut = false;
 
   async function* pieces(token: Token): AsyncGenerator<TMessage, void, undefined> {
     const stream = await call.wire.stream<TMessage>(service, method, request, await call.wait(token));
     call.onStarted(stream);
-    const onSilence = () => {
-      silent = true;
+    const onIdle = () => {
+      timedOut = true;
       call.cancel();
     };
-    for await (const piece of watched(stream as AsyncIterable<TMessage>, deadlineMs, onSilence)) {
-      answered = true;
+    for await (const piece of withIdleTimeout(stream as AsyncIterable<TMessage>, deadlineMs, onIdle)) {
+      received = true;
       yield piece;
     }
   }
@@ -97,12 +97,12 @@ export async function* requestStream<TMessage, T>(
     try {
       yield* read(pieces(used));
     } catch (failure) {
-      if (answered || !login.forgetIfRefused(used, grpcError(failure))) throw failure;
+      if (received || !login.forgetIfRefused(used, toGrpcError(failure))) throw failure;
       yield* read(pieces(login.token(call.wire)));
     }
   } catch (failure) {
     throw call.failed(
-      silent ? new GrpcError({ code: 4, details: `no data received for ${deadlineMs} ms` }) : grpcError(failure),
+      timedOut ? new GrpcError({ code: 4, details: `no data received for ${deadlineMs} ms` }) : toGrpcError(failure),
     );
   } finally {
     call.cancel();
@@ -111,14 +111,14 @@ export async function* requestStream<TMessage, T>(
 }
 
 /** Forwards the stream's messages, with an idle timeout of `ms` between them. */
-async function* watched<TMessage>(pieces: AsyncIterable<TMessage>, ms: number, onSilence: () => void) {
-  let timer = setTimeout(onSilence, ms);
+async function* withIdleTimeout<TMessage>(pieces: AsyncIterable<TMessage>, ms: number, onIdle: () => void) {
+  let timer = setTimeout(onIdle, ms);
   try {
     for await (const piece of pieces) {
       // Stop the timer while the consumer is working, so that a slow upload is not mistaken for a stalled etcd.
       clearTimeout(timer);
       yield piece;
-      timer = setTimeout(onSilence, ms);
+      timer = setTimeout(onIdle, ms);
     }
   } finally {
     clearTimeout(timer);
@@ -128,21 +128,22 @@ async function* watched<TMessage>(pieces: AsyncIterable<TMessage>, ms: number, o
 /** The lifetime of one call, during which it holds a reference to the shared connection. */
 class Call {
   readonly deadline: Date;
-  readonly wire: Wire;
+  readonly wire: EtcdChannel;
   readonly #session: Session;
   readonly #operation: Operation;
   /** The caller's signal combined with the client's close signal. */
   readonly #signal: AbortSignal;
-  #sent: Sent | undefined;
+  #sent: InFlightRequest | undefined;
   #broken = false;
 
   constructor(session: Session, operation: Operation) {
-    const { url, closed, sharedWire } = session;
+    const { url, closed, sharedChannel: sharedWire } = session;
     const { name, deadlineMs, signal } = operation;
-    const refuse = (reason: 'Closed' | 'Cancelled', detail: string) =>
+    const notSentError = (reason: 'Closed' | 'Cancelled', detail: string) =>
       new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: false });
-    if (closed.aborted) throw refuse('Closed', 'the client was closed before this call');
-    if (signal?.aborted === true) throw refuse('Cancelled', 'cancelled by the caller before the request was sent');
+    if (closed.aborted) throw notSentError('Closed', 'the client was closed before this call');
+    if (signal?.aborted === true)
+      throw notSentError('Cancelled', 'cancelled by the caller before the request was sent');
     this.#session = session;
     this.#operation = operation;
     this.deadline = new Date(Date.now() + deadlineMs);
@@ -154,22 +155,22 @@ class Call {
   /** Cancels the most recent request. */
   readonly cancel = (): void => this.#sent?.cancel();
 
-  onStarted(sent: Sent): void {
+  onStarted(sent: InFlightRequest): void {
     this.#sent = sent;
     if (this.#signal.aborted) sent.cancel();
   }
 
   /** Waits for the token. Rejects at the deadline or on cancellation. */
   async wait(token: Token): Token {
-    const giveUp = Promise.withResolvers<never>();
+    const aborted = Promise.withResolvers<never>();
     const timer = setTimeout(
-      () => giveUp.reject(new GrpcError({ code: 4, details: 'timed out waiting for an auth token' })),
+      () => aborted.reject(new GrpcError({ code: 4, details: 'timed out waiting for an auth token' })),
       this.deadline.getTime() - Date.now(),
     );
-    const onAbort = () => giveUp.reject(new GrpcError({ code: 1, details: 'cancelled' }));
+    const onAbort = () => aborted.reject(new GrpcError({ code: 1, details: 'cancelled' }));
     this.#signal.addEventListener('abort', onAbort, { once: true });
     try {
-      return await Promise.race([token, giveUp.promise]);
+      return await Promise.race([token, aborted.promise]);
     } finally {
       clearTimeout(timer);
       this.#signal.removeEventListener('abort', onAbort);
@@ -177,31 +178,32 @@ class Call {
   }
 
   failed(cause: unknown): EtcdError {
-    const fault = faultOf(this.#session, this.#operation, cause, this.deadline);
-    this.#broken = ['Unreachable', 'TlsRefused', 'Timeout'].includes(fault.reason);
-    return fault;
+    const error = toEtcdError(this.#session, this.#operation, cause, this.deadline);
+    this.#broken = ['Unreachable', 'TlsRefused', 'Timeout'].includes(error.reason);
+    return error;
   }
 
   end(): void {
     this.#signal.removeEventListener('abort', this.cancel);
-    this.#session.sharedWire.release(this.wire, this.#broken);
+    this.#session.sharedChannel.release(this.wire, this.#broken);
   }
 }
 
 /** Converts the failure of a started request to an EtcdError. */
-const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown, deadline: Date): EtcdError => {
+const toEtcdError = ({ url, closed }: Session, operation: Operation, cause: unknown, deadline: Date): EtcdError => {
   if (cause instanceof EtcdError) return cause;
   const { name, writes, signal } = operation;
-  const make = (reason: EtcdError['reason'], detail: string, mayHaveHappened: boolean) =>
+  const createError = (reason: EtcdError['reason'], detail: string, mayHaveHappened: boolean) =>
     new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: writes && mayHaveHappened, cause });
 
-  if (closed.aborted) return make('Closed', 'the client was closed', true);
-  if (signal?.aborted === true) return make('Cancelled', 'cancelled by the caller', true);
+  if (closed.aborted) return createError('Closed', 'the client was closed', true);
+  if (signal?.aborted === true) return createError('Cancelled', 'cancelled by the caller', true);
   if (cause instanceof GrpcError) {
     // etcd enforces the deadline too, and reports "cancelled" if its timer fires first.
-    if (cause.code === 1 && Date.now() >= deadline.getTime() - 100) return make('Timeout', 'deadline exceeded', true);
-    const { reason, mayHaveHappened } = meaningOf(cause, writes);
-    return make(reason, reason === 'TlsRefused' ? tlsCause(cause.details) : cause.details, mayHaveHappened);
+    if (cause.code === 1 && Date.now() >= deadline.getTime() - 100)
+      return createError('Timeout', 'deadline exceeded', true);
+    const { reason, mayHaveHappened } = classifyGrpcError(cause, writes);
+    return createError(reason, reason === 'TlsRefused' ? tlsCause(cause.details) : cause.details, mayHaveHappened);
   }
-  return make('Unknown', cause instanceof Error ? cause.message : String(cause), true);
+  return createError('Unknown', cause instanceof Error ? cause.message : String(cause), true);
 };

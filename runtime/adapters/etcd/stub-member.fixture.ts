@@ -15,7 +15,7 @@ export class Stub extends EventEmitter implements AsyncDisposable {
   readonly sockets = new Set<Socket>();
   connections = 0;
   url = '';
-  answer: (request: Request, stream: http2.ServerHttp2Stream) => Reply | undefined = () => ({ grpcStatus: 0 });
+  respond: (request: Request, stream: http2.ServerHttp2Stream) => Reply | undefined = () => ({ grpcStatus: 0 });
   #server: Server | undefined;
 
   static async listen(host = '127.0.0.1', tls?: http2.SecureServerOptions, at = 0): Promise<Stub> {
@@ -37,7 +37,7 @@ export class Stub extends EventEmitter implements AsyncDisposable {
       const token = headers.token;
       const request = { path: String(headers[':path']), token: typeof token === 'string' ? token : undefined };
       stub.requests.push(request);
-      const reply = stub.answer(request, stream);
+      const reply = stub.respond(request, stream);
       if (reply === undefined) return;
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => {
@@ -94,10 +94,10 @@ export const many = (count: number, one: Uint8Array): Buffer => Buffer.alloc(cou
 
 /** Field 1: a header with cluster 0xabc and member 0xdef. */
 export const header = Buffer.from([0x0a, 0x06, 0x08, 0xbc, 0x15, 0x10, 0xef, 0x1b]);
-export const tokenAnswer = (token: string): Buffer =>
+export const tokenResponse = (token: string): Buffer =>
   Buffer.concat([header, Buffer.from([0x12, token.length]), Buffer.from(token)]);
 
-export const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
+export const expectEtcdError = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
     () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,

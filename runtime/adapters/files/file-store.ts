@@ -13,7 +13,7 @@ import {
   StoreError,
   type StoreErrorReason,
 } from '../../ports/snapshot-store.ts';
-import { inPieces } from '../in-pieces.ts';
+import { rechunk } from '../rechunk.ts';
 
 const READ_BYTES = 1024 * 1024;
 /** Writes are batched because etcd sends 32 KiB chunks and each write costs a round trip to the Node.js thread pool. */
@@ -34,18 +34,18 @@ const reasons: Record<string, StoreErrorReason> = {
   ETIMEDOUT: 'Unavailable',
 };
 
-const faultOf = (error: unknown, doing: string): unknown => {
+const toStoreError = (error: unknown, action: string): unknown => {
   if (error instanceof StoreError) return error;
   const code = error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
   if (code === undefined) return error;
-  return new StoreError(reasons[code] ?? 'Refused', doing, (error as Error).message, error);
+  return new StoreError(reasons[code] ?? 'Refused', action, (error as Error).message, error);
 };
 
-const inTime = async <T>(doing: string, work: () => Promise<T>): Promise<T> => {
+const withStoreErrors = async <T>(action: string, work: () => Promise<T>): Promise<T> => {
   try {
     return await work();
   } catch (error) {
-    throw faultOf(error, doing);
+    throw toStoreError(error, action);
   }
 };
 
@@ -56,14 +56,14 @@ const writeAll = async (file: FileHandle, bytes: Uint8Array): Promise<void> => {
 
 /** `root` is the volume's mount path, and `name` is its name in URIs. */
 export const createFileStore = ({ root, name }: { readonly root: string; readonly name: string }): SnapshotStore => {
-  const place = (key: string): string => {
+  const resolvePath = (key: string): string => {
     const path = join(root, key);
     if (relative(root, path).startsWith('..'))
       throw new StoreError('Refused', `use ${key}`, 'the path is outside the volume');
     return path;
   };
 
-  const ownerOf = async (path: string): Promise<string | undefined> => {
+  const readOwner = async (path: string): Promise<string | undefined> => {
     try {
       return (await readFile(`${path}${OWNER}`, 'utf8')).trim();
     } catch (error) {
@@ -72,7 +72,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     }
   };
 
-  const infoOf = (path: string): Promise<Stats | undefined> =>
+  const statIfExists = (path: string): Promise<Stats | undefined> =>
     stat(path).catch((error: NodeJS.ErrnoException) => {
       // ENOTDIR: a path component is a file.
       if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
@@ -83,26 +83,26 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
    * Returns undefined for a directory, which would not be an object in a bucket either. Opening one succeeds; only
    * reading fails.
    */
-  const fileAt = async (path: string): Promise<Stats | undefined> => {
-    const info = await infoOf(path);
+  const statFile = async (path: string): Promise<Stats | undefined> => {
+    const info = await statIfExists(path);
     return info?.isDirectory() === true ? undefined : info;
   };
 
   /**
    * Creates missing directories one at a time, because with `recursive` Node.js reports a read-only volume as ENOENT.
    */
-  const makeFolder = async (path: string): Promise<void> => {
+  const createDirectory = async (path: string): Promise<void> => {
     if (relative(root, path) === '') return;
-    await makeFolder(dirname(path));
+    await createDirectory(dirname(path));
     await mkdir(path, { mode: 0o770 }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
     });
   };
 
   /** A rename is durable only once its directory has been synced. */
-  const syncFolder = async (path: string): Promise<void> => {
-    const folder = await open(path, 'r');
-    await folder.sync().finally(() => folder.close());
+  const syncDirectory = async (path: string): Promise<void> => {
+    const directory = await open(path, 'r');
+    await directory.sync().finally(() => directory.close());
   };
 
   const write = async (
@@ -114,7 +114,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     let writing: Promise<void> | undefined;
     try {
       file = await open(path, 'w', 0o640);
-      for await (const { bytes } of inPieces(body, WRITE_BYTES, 2)) {
+      for await (const { bytes } of rechunk(body, WRITE_BYTES, 2)) {
         signal?.throwIfAborted();
         // Read the next chunk while this one is being written. Awaiting the previous write preserves the order.
         await writing;
@@ -135,17 +135,17 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
   }
 
   async function* read(key: string, call?: StoreCall): AsyncGenerator<Uint8Array, void, undefined> {
-    const doing = `read ${key}`;
-    const path = place(key);
-    if ((await inTime(doing, () => fileAt(path))) === undefined) {
-      throw new StoreError('NotFound', doing, 'no such file');
+    const action = `read ${key}`;
+    const path = resolvePath(key);
+    if ((await withStoreErrors(action, () => statFile(path))) === undefined) {
+      throw new StoreError('NotFound', action, 'no such file');
     }
-    const file = await inTime(doing, () => open(path, 'r'));
+    const file = await withStoreErrors(action, () => open(path, 'r'));
     try {
       for (;;) {
         call?.signal?.throwIfAborted();
         const buffer = Buffer.allocUnsafe(READ_BYTES);
-        const { bytesRead } = await inTime(doing, () => file.read(buffer, 0, READ_BYTES, null));
+        const { bytesRead } = await withStoreErrors(action, () => file.read(buffer, 0, READ_BYTES, null));
         if (bytesRead === 0) return;
         yield buffer.subarray(0, bytesRead);
       }
@@ -155,23 +155,23 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
   }
 
   const find: SnapshotStore['find'] = (key) =>
-    inTime(`look up ${key}`, async () => {
-      const path = place(key);
-      const info = await fileAt(path);
+    withStoreErrors(`look up ${key}`, async () => {
+      const path = resolvePath(key);
+      const info = await statFile(path);
       if (info === undefined) return undefined;
-      return { key, sizeBytes: BigInt(info.size), modified: info.mtimeMs, owner: await ownerOf(path) };
+      return { key, sizeBytes: BigInt(info.size), modified: info.mtimeMs, owner: await readOwner(path) };
     });
 
   return {
     uri: (key) => `pvc://${name}/${key}`,
     find,
     put: (key, body, { owner }, call) =>
-      inTime(`store ${key}`, async () => {
-        const path = place(key);
-        const folder = dirname(path);
-        if ((await infoOf(root)) === undefined)
+      withStoreErrors(`store ${key}`, async () => {
+        const path = resolvePath(key);
+        const directory = dirname(path);
+        if ((await statIfExists(root)) === undefined)
           throw new StoreError('BucketMissing', `store ${key}`, `${root} is not mounted`);
-        await makeFolder(folder);
+        await createDirectory(directory);
         const stored = await find(key);
         if (stored !== undefined && stored.owner !== owner) {
           throw new StoreError('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
@@ -182,7 +182,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
           await write(`${part}${OWNER}`, one(owner), call?.signal);
           await rename(`${part}${OWNER}`, `${path}${OWNER}`);
           await rename(part, path);
-          await syncFolder(folder);
+          await syncDirectory(directory);
         } catch (error) {
           await rm(part, { force: true });
           await rm(`${part}${OWNER}`, { force: true });
@@ -191,28 +191,28 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
       }),
     read,
     async *list(prefix, call) {
-      const folder = prefix.endsWith('/') || prefix === '' ? prefix : dirname(prefix);
+      const directory = prefix.endsWith('/') || prefix === '' ? prefix : dirname(prefix);
       let entries: string[];
       try {
-        entries = await readdir(place(folder), { recursive: true });
+        entries = await readdir(resolvePath(directory), { recursive: true });
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-        throw faultOf(error, `list ${prefix}`);
+        throw toStoreError(error, `list ${prefix}`);
       }
       for (const entry of entries.sort()) {
         call?.signal?.throwIfAborted();
         if (entry.endsWith(OWNER) || entry.endsWith(PART)) continue;
-        const key = join(folder, entry);
+        const key = join(directory, entry);
         if (!key.startsWith(prefix)) continue;
-        const info = await inTime(`stat ${key}`, () => stat(place(key)));
+        const info = await withStoreErrors(`stat ${key}`, () => stat(resolvePath(key)));
         if (info.isFile()) {
           yield { key, sizeBytes: BigInt(info.size), modified: info.mtimeMs } satisfies StoredObject;
         }
       }
     },
     remove: (key) =>
-      inTime(`delete ${key}`, async () => {
-        const path = place(key);
+      withStoreErrors(`delete ${key}`, async () => {
+        const path = resolvePath(key);
         await rm(path, { force: true });
         await rm(`${path}${OWNER}`, { force: true });
       }),

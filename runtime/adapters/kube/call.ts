@@ -22,38 +22,42 @@ export type Call = {
   contentType?: string;
   body?: unknown;
   /** Maximum response size in bytes. */
-  largestAnswer?: number;
+  maxResponseBytes?: number;
 };
 
-export const pathOf = ({ resource, namespace, name, subresource, query }: Call): string => {
+export const buildPath = ({ resource, namespace, name, subresource, query }: Call): string => {
   const root = resource.group === '' ? `/api/${resource.version}` : `/apis/${resource.group}/${resource.version}`;
   const within = resource.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : '';
   const object = name === undefined ? '' : `/${encodeURIComponent(name)}`;
   const part = subresource === undefined ? '' : `/${subresource}`;
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query ?? {})) if (value !== undefined) search.set(key, String(value));
-  const asked = search.size === 0 ? '' : `?${search}`;
-  return `${root}${within}/${resource.plural}${object}${part}${asked}`;
+  const queryString = search.size === 0 ? '' : `?${search}`;
+  return `${root}${within}/${resource.plural}${object}${part}${queryString}`;
 };
 
 /** The plural resource name and any subresource: `pods`, `etcdquorums/status`. */
-export const kindOf = ({ resource, subresource }: Call): string =>
+export const resourceLabel = ({ resource, subresource }: Call): string =>
   subresource === undefined ? resource.plural : `${resource.plural}/${subresource}`;
 
 /** The prefix of every error message, such as `apply etcdmembers/status default/a-0`. */
-const nameOf = (call: Call): string => {
+const describeCall = (call: Call): string => {
   const where = [call.namespace, call.name].filter((part) => part !== undefined).join('/');
-  return where === '' ? `${call.verb} ${kindOf(call)}` : `${call.verb} ${kindOf(call)} ${where}`;
+  return where === '' ? `${call.verb} ${resourceLabel(call)}` : `${call.verb} ${resourceLabel(call)} ${where}`;
 };
 
-export const faultOf = (call: Call, reason: KubeErrorReason, words: string, detail?: KubeErrorDetail): KubeError =>
-  new KubeError(reason, `${nameOf(call)}: ${reason}: ${words}`, detail);
+export const createKubeError = (
+  call: Call,
+  reason: KubeErrorReason,
+  text: string,
+  detail?: KubeErrorDetail,
+): KubeError => new KubeError(reason, `${describeCall(call)}: ${reason}: ${text}`, detail);
 
-export const cancelled = (call: Call): KubeError =>
-  new KubeError('Cancelled', `${nameOf(call)}: Cancelled by the caller`);
+export const cancelledError = (call: Call): KubeError =>
+  new KubeError('Cancelled', `${describeCall(call)}: Cancelled by the caller`);
 
 /** Wraps Node.js and credential errors. A KubeError is returned unchanged. */
-export const faultFrom = (call: Call, error: unknown): KubeError => KubeError.from(error, nameOf(call));
+export const toKubeError = (call: Call, error: unknown): KubeError => KubeError.from(error, describeCall(call));
 
 const reasonByStatus: Record<number, KubeErrorReason> = {
   400: 'BadRequest',
@@ -72,7 +76,7 @@ const reasonByStatus: Record<number, KubeErrorReason> = {
   504: 'Timeout',
 };
 
-const reasonOf = (status: number, { reason, details }: Status): KubeErrorReason => {
+const classifyStatus = (status: number, { reason, details }: Status): KubeErrorReason => {
   const isCause = (word: string): boolean => details?.causes?.some((cause) => cause.reason === word) === true;
   if (status === 409 && reason === 'AlreadyExists') return 'AlreadyExists';
   if (status === 409 && isCause('FieldManagerConflict')) return 'FieldConflict';
@@ -85,15 +89,15 @@ const reasonOf = (status: number, { reason, details }: Status): KubeErrorReason 
 };
 
 /** `body` is the parsed response, or undefined if it was not JSON. */
-export const faultOfStatus = (call: Call, status: number, body: unknown, retryAfterMs?: number): KubeError => {
-  const said = (typeof body === 'object' && body !== null ? body : {}) as Status;
-  const reason = reasonOf(status, said);
+export const errorFromStatus = (call: Call, status: number, body: unknown, retryAfterMs?: number): KubeError => {
+  const parsed = (typeof body === 'object' && body !== null ? body : {}) as Status;
+  const reason = classifyStatus(status, parsed);
   // The server's message quotes the rejected value, which for a Secret may be a password.
-  const words = call.resource.plural === 'secrets' ? '' : (said.message ?? '').replaceAll(/\s+/g, ' ').slice(0, 500);
-  const wish = said.details?.retryAfterSeconds;
-  return new KubeError(reason, `${nameOf(call)}: ${reason} (${status})${words === '' ? '' : `: ${words}`}`, {
+  const text = call.resource.plural === 'secrets' ? '' : (parsed.message ?? '').replaceAll(/\s+/g, ' ').slice(0, 500);
+  const retryAfterSeconds = parsed.details?.retryAfterSeconds;
+  return new KubeError(reason, `${describeCall(call)}: ${reason} (${status})${text === '' ? '' : `: ${text}`}`, {
     status,
-    retryAfterMs: retryAfterMs ?? (wish === undefined ? undefined : wish * 1000),
+    retryAfterMs: retryAfterMs ?? (retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000),
   });
 };
 
@@ -102,15 +106,15 @@ export const parse = (call: Call, text: string, status: number): unknown => {
     return JSON.parse(text);
   } catch {
     // The parser's error quotes the input, which may be a Secret.
-    throw faultOf(call, 'Malformed', `invalid JSON (${text.length} characters)`, { status });
+    throw createKubeError(call, 'Malformed', `invalid JSON (${text.length} characters)`, { status });
   }
 };
 
 /** Validates that a response is an object with a name, UID and resourceVersion. */
-export const stored = <T extends KubeObject>(call: Call, value: unknown): Stored<T> => {
+export const requireStored = <T extends KubeObject>(call: Call, value: unknown): Stored<T> => {
   const meta = (value as KubeObject | null)?.metadata;
   if (typeof meta?.name === 'string' && typeof meta.uid === 'string' && typeof meta.resourceVersion === 'string') {
     return value as Stored<T>;
   }
-  throw faultOf(call, 'Malformed', 'object lacks name, uid or resourceVersion');
+  throw createKubeError(call, 'Malformed', 'object lacks name, uid or resourceVersion');
 };

@@ -8,7 +8,7 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import { present } from '../../../api/present.ts';
 import type { Clock } from '../../ports/clock.ts';
 import {
-  type EventNote,
+  type EventInput,
   isKubeError,
   type Kube,
   KubeError,
@@ -40,12 +40,12 @@ const REPEAT_MS = 60_000;
 const BURST = 25;
 const REFILL_MS = 30_000;
 const MAX_QUEUE = 200;
-const MAX_MEMORY = 2000;
+const MAX_CACHE_ENTRIES = 2000;
 /** The API server deletes Events after an hour, so a duplicate after this slightly shorter time creates a new Event. */
-const FORGET_MS = 3_000_000;
+const EVENT_TTL_MS = 3_000_000;
 const MAX_MESSAGE_LENGTH = 1024;
 
-type Remembered = {
+type CachedEvent = {
   name: string;
   namespace: string;
   count: number;
@@ -53,12 +53,12 @@ type Remembered = {
   lastAt: string;
   lastElapsed: number;
   writtenElapsed: number;
-  cancelLater: (() => void) | undefined;
+  cancelPendingWrite: (() => void) | undefined;
 };
 
 /** Evicts the oldest entry of a full map, which would otherwise grow with every object that ever existed. */
-const bound = <V>(map: Map<string, V>): void => {
-  if (map.size <= MAX_MEMORY) return;
+const evictOldest = <V>(map: Map<string, V>): void => {
+  if (map.size <= MAX_CACHE_ENTRIES) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);
     return;
@@ -69,25 +69,25 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
   const { kube, component, instance } = options;
   const clock = options.clock ?? systemClock;
   const dropped = (why: 'limited' | 'full' | KubeError): void => options.onDropped?.(why);
-  const remembered = new Map<string, Remembered>();
+  const cachedEvents = new Map<string, CachedEvent>();
   const budgets = new Map<string, { tokens: number; at: number }>();
   let pending = 0;
   let tail: Promise<void> = Promise.resolve();
 
   const stamp = (): string => `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
 
-  const affords = (uid: string): boolean => {
+  const takeToken = (uid: string): boolean => {
     const now = clock.elapsed();
     const budget = budgets.get(uid) ?? { tokens: BURST, at: now };
     const tokens = Math.min(BURST, budget.tokens + (now - budget.at) / REFILL_MS);
     // Move the entry to the end of the map, because eviction removes the first one.
     budgets.delete(uid);
     budgets.set(uid, { tokens: tokens >= 1 ? tokens - 1 : tokens, at: now });
-    bound(budgets);
+    evictOldest(budgets);
     return tokens >= 1;
   };
 
-  const later = (write: () => Promise<unknown>): void => {
+  const enqueue = (write: () => Promise<unknown>): void => {
     if (pending >= MAX_QUEUE) {
       dropped('full');
       return;
@@ -104,10 +104,10 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
     });
   };
 
-  const writeCount = (entry: Remembered): void => {
-    entry.cancelLater = undefined;
+  const writeCount = (entry: CachedEvent): void => {
+    entry.cancelPendingWrite = undefined;
     entry.writtenElapsed = clock.elapsed();
-    later(async () => {
+    enqueue(async () => {
       if (entry.written === entry.count) return;
       const { count, lastAt } = entry;
       await kube.mergePatch(
@@ -119,35 +119,35 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
     });
   };
 
-  const repeat = (entry: Remembered): void => {
+  const repeat = (entry: CachedEvent): void => {
     entry.count += 1;
     entry.lastAt = stamp();
     entry.lastElapsed = clock.elapsed();
-    if (entry.cancelLater !== undefined) return;
+    if (entry.cancelPendingWrite !== undefined) return;
     const wait = entry.writtenElapsed + REPEAT_MS - clock.elapsed();
     if (wait <= 0) writeCount(entry);
-    else entry.cancelLater = clock.after(wait, () => writeCount(entry));
+    else entry.cancelPendingWrite = clock.after(wait, () => writeCount(entry));
   };
 
-  const record = (about: KubeObject, note: EventNote): void => {
+  const record = (about: KubeObject, note: EventInput): void => {
     const meta = about.metadata;
     const uid = meta?.uid ?? '';
     const message = note.message.slice(0, MAX_MESSAGE_LENGTH);
     const key = [uid, note.type, note.reason, note.action ?? '', message].join('\n');
-    const known = remembered.get(key);
-    if (known !== undefined && clock.elapsed() - known.lastElapsed < FORGET_MS) {
+    const known = cachedEvents.get(key);
+    if (known !== undefined && clock.elapsed() - known.lastElapsed < EVENT_TTL_MS) {
       repeat(known);
       return;
     }
     // An essential Event bypasses the rate limit but still consumes a token.
-    if (!affords(uid) && note.essential !== true) {
+    if (!takeToken(uid) && note.essential !== true) {
       dropped('limited');
       return;
     }
     // Events for cluster-scoped objects belong in the default namespace.
     const namespace = meta?.namespace ?? 'default';
     const now = stamp();
-    const entry: Remembered = {
+    const entry: CachedEvent = {
       name: `${(meta?.name ?? 'unknown').slice(0, 200)}.${randomBytes(8).toString('hex')}`,
       namespace,
       count: 1,
@@ -155,11 +155,11 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       lastAt: now,
       lastElapsed: clock.elapsed(),
       writtenElapsed: clock.elapsed(),
-      cancelLater: undefined,
+      cancelPendingWrite: undefined,
     };
-    remembered.delete(key);
-    remembered.set(key, entry);
-    bound(remembered);
+    cachedEvents.delete(key);
+    cachedEvents.set(key, entry);
+    evictOldest(cachedEvents);
     const event: Event = {
       metadata: { name: entry.name, namespace, ...present({ annotations: note.annotations }) },
       involvedObject: {
@@ -180,12 +180,12 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       lastTimestamp: now,
       count: 1,
     };
-    later(async () => {
+    enqueue(async () => {
       try {
         await kube.create(resources.events, event, { deadlineMs: 5000 });
       } catch (error) {
         // There is no Event whose count could be incremented, so the next duplicate must create it.
-        remembered.delete(key);
+        cachedEvents.delete(key);
         // The API server rejects Events in a terminating namespace, which is expected.
         if (!isKubeError(error, 'NamespaceTerminating')) throw error;
       }
@@ -195,9 +195,9 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
   return {
     record,
     flush: () => {
-      for (const entry of remembered.values()) {
-        if (entry.cancelLater === undefined) continue;
-        entry.cancelLater();
+      for (const entry of cachedEvents.values()) {
+        if (entry.cancelPendingWrite === undefined) continue;
+        entry.cancelPendingWrite();
         writeCount(entry);
       }
       return tail;

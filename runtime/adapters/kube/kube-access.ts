@@ -77,7 +77,7 @@ const fingerprint = (tls: Identity['tls']): string => {
 };
 
 /** Reloads the credentials periodically, and creates a new agent only if a CA or client certificate has changed. */
-const renewing = (
+const createRenewingAccess = (
   server: URL,
   namespace: string | undefined,
   read: () => Promise<Identity>,
@@ -107,7 +107,7 @@ const renewing = (
   };
 
   /** Adds a deadline, because a credential plugin or identity provider may hang. */
-  const bounded = (work: Promise<KubeCredentials>): Promise<KubeCredentials> =>
+  const withDeadline = (work: Promise<KubeCredentials>): Promise<KubeCredentials> =>
     new Promise((resolve, reject) => {
       const cancel = clock.after(IDENTITY_DEADLINE_MS, () =>
         reject(new KubeError('Timeout', `credentials: Timeout: not loaded within ${IDENTITY_DEADLINE_MS} ms`)),
@@ -121,7 +121,7 @@ const renewing = (
     credentials: () => {
       if (current === undefined || clock.elapsed() - readAt > IDENTITY_TTL_MS) {
         readAt = clock.elapsed();
-        const attempt = bounded(renew());
+        const attempt = withDeadline(renew());
         current = attempt;
         attempt.catch(() => {
           if (current === attempt) current = undefined;
@@ -138,7 +138,7 @@ const renewing = (
 
 /** Access without TLS or credentials, for `kubectl proxy` and fakes. */
 export const plainAccess = (server: string, clock: Clock = systemClock): KubeAccess =>
-  renewing(new URL(server), undefined, async () => ({ headers: {}, tls: {} }), clock);
+  createRenewingAccess(new URL(server), undefined, async () => ({ headers: {}, tls: {} }), clock);
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
@@ -148,21 +148,21 @@ const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
  */
 export const podAccess = async (
   env: NodeJS.ProcessEnv = process.env,
-  folder = SERVICE_ACCOUNT,
+  directory = SERVICE_ACCOUNT,
   clock: Clock = systemClock,
 ): Promise<KubeAccess> => {
   const host = env.KUBERNETES_SERVICE_HOST ?? '';
   const port = env.KUBERNETES_SERVICE_PORT ?? '443';
   const server = new URL(`https://${isIPv6(host) ? `[${host}]` : host}:${port}`);
-  const namespace = (await readFile(path.join(folder, 'namespace'), 'utf8')).trim();
+  const namespace = (await readFile(path.join(directory, 'namespace'), 'utf8')).trim();
   const read = async (): Promise<Identity> => {
     const [token, ca] = await Promise.all([
-      readFile(path.join(folder, 'token'), 'utf8'),
-      readFile(path.join(folder, 'ca.crt'), 'utf8'),
+      readFile(path.join(directory, 'token'), 'utf8'),
+      readFile(path.join(directory, 'ca.crt'), 'utf8'),
     ]);
     return { headers: { authorization: `Bearer ${token.trim()}` }, tls: { ca } };
   };
-  return renewing(server, namespace, read, clock);
+  return createRenewingAccess(server, namespace, read, clock);
 };
 
 /**
@@ -205,7 +205,12 @@ export const kubeconfigAccess = async (
       Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
     return { headers, tls, agent };
   };
-  return renewing(new URL(cluster.server), config.getContextObject(config.getCurrentContext())?.namespace, read, clock);
+  return createRenewingAccess(
+    new URL(cluster.server),
+    config.getContextObject(config.getCurrentContext())?.namespace,
+    read,
+    clock,
+  );
 };
 
 /** Uses `KUBECONFIG` if it is set, otherwise the Pod's service account, otherwise kubectl's default file. */

@@ -13,11 +13,11 @@ import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
 import { KubeError, type KubeErrorReason, resources } from '../../ports/kube.ts';
 import { kubeAccess, kubeconfigAccess, plainAccess, podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
-import type { KubeRequestSeen } from './request.ts';
+import type { ObservedKubeRequest } from './request.ts';
 
 const { configmaps, pods } = resources;
 
-const faultOf = async (call: Promise<unknown>): Promise<KubeError> => {
+const expectKubeError = async (call: Promise<unknown>): Promise<KubeError> => {
   try {
     await call;
   } catch (error) {
@@ -67,7 +67,7 @@ describe('the Kubernetes client', () => {
       reason: 'NotFound',
       message: 'the server could not find the requested resource',
     });
-    assert.equal((await faultOf(fake.kube.get(at))).reason, 'NotServed');
+    assert.equal((await expectKubeError(fake.kube.get(at))).reason, 'NotServed');
   });
 
   for (const [status, reason, expected, retry] of [
@@ -87,38 +87,40 @@ describe('the Kubernetes client', () => {
     test(`maps ${status} ${reason} to ${expected}, with a one-line message that names the call`, async () => {
       const fake = await fakeServer();
       fake.inject.fault({ verb: 'create', status, reason, message: 'two\nlines' });
-      const fault = await faultOf(fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } }));
-      assert.equal(fault.reason, expected);
-      assert.equal(fault.retry, retry);
-      assert.equal(fault.status, status);
-      assert.equal(fault.message, `create configmaps default: ${expected} (${status}): two lines`);
+      const error = await expectKubeError(
+        fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } }),
+      );
+      assert.equal(error.reason, expected);
+      assert.equal(error.retry, retry);
+      assert.equal(error.status, status);
+      assert.equal(error.message, `create configmaps default: ${expected} (${status}): two lines`);
     });
   }
 
   test("returns the server's Retry-After delay", async () => {
     const fake = await fakeServer();
     fake.inject.fault({ status: 429, retryAfterSeconds: 7 });
-    assert.equal((await faultOf(fake.kube.get(at))).retryAfterMs, 7000);
+    assert.equal((await expectKubeError(fake.kube.get(at))).retryAfterMs, 7000);
   });
 
   test('times out at the deadline, even mid-response', async () => {
     const fake = await fakeServer();
     fake.inject.fault({ how: 'hang' });
-    assert.equal((await faultOf(fake.kube.get(at, { deadlineMs: 20 }))).reason, 'Timeout');
+    assert.equal((await expectKubeError(fake.kube.get(at, { deadlineMs: 20 }))).reason, 'Timeout');
     const slow = await serve((_, response) => {
       response.writeHead(200, { 'content-type': 'application/json' });
       response.write('{"metadata":');
     });
     open.push(slow.close);
     const kube = createKube({ access: plainAccess(slow.url) });
-    assert.equal((await faultOf(kube.get(at, { deadlineMs: 50 }))).reason, 'Timeout');
+    assert.equal((await expectKubeError(kube.get(at, { deadlineMs: 50 }))).reason, 'Timeout');
   });
 
   test('stops immediately when the caller aborts', async () => {
     const fake = await fakeServer();
     fake.inject.fault({ how: 'hang' });
     const stop = new AbortController();
-    const call = faultOf(fake.kube.get(at, { signal: stop.signal }));
+    const call = expectKubeError(fake.kube.get(at, { signal: stop.signal }));
     stop.abort();
     assert.equal((await call).reason, 'Cancelled');
   });
@@ -129,8 +131,8 @@ describe('the Kubernetes client', () => {
     assert.equal(await fake.kube.get(at), undefined);
     assert.equal(reads.met(), 1);
     fake.inject.fault({ verb: 'create', how: 'lose' });
-    const made = fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } });
-    assert.equal((await faultOf(made)).reason, 'Unavailable');
+    const created = fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } });
+    assert.equal((await expectKubeError(created)).reason, 'Unavailable');
     assert.equal(fake.writes().length, 1);
     assert.notEqual(fake.state.get(configmaps, at), undefined, 'the write was applied although its response was lost');
   });
@@ -158,22 +160,22 @@ describe('the Kubernetes client', () => {
     const server = await serve((_, response) => response.end('{"data":{"password":"aHVudGVyMg=="},'));
     open.push(server.close);
     const kube = createKube({ access: plainAccess(server.url) });
-    const fault = await faultOf(kube.get(at));
-    assert.equal(fault.reason, 'Malformed');
-    assert.doesNotMatch(JSON.stringify([fault.message, String(fault.cause)]), /aHVudGVyMg|password/);
+    const error = await expectKubeError(kube.get(at));
+    assert.equal(error.reason, 'Malformed');
+    assert.doesNotMatch(JSON.stringify([error.message, String(error.cause)]), /aHVudGVyMg|password/);
   });
 
   test('rejects a response without name, uid or resourceVersion', async () => {
     const server = await serve((_, response) => response.end('{"metadata":{"name":"a"}}'));
     open.push(server.close);
-    const fault = await faultOf(createKube({ access: plainAccess(server.url) }).get(at));
-    assert.equal(fault.reason, 'Malformed');
+    const error = await expectKubeError(createKube({ access: plainAccess(server.url) }).get(at));
+    assert.equal(error.reason, 'Malformed');
   });
 
   test('rejects a call without a namespace, which the server would misinterpret', async () => {
     const fake = await fakeServer();
-    const fault = await faultOf(fake.kube.get({ resource: pods, name: 'a' }));
-    assert.equal(fault.reason, 'BadRequest');
+    const error = await expectKubeError(fake.kube.get({ resource: pods, name: 'a' }));
+    assert.equal(error.reason, 'BadRequest');
     assert.equal(fake.requests.length, 0);
   });
 
@@ -190,13 +192,13 @@ describe('the Kubernetes client', () => {
 
   test('reports each request once, with its subresource and status', async () => {
     const fake = await fakeServer();
-    const observed: KubeRequestSeen[] = [];
+    const observed: ObservedKubeRequest[] = [];
     const kube = createKube({ access: plainAccess(fake.url), onRequest: (request) => observed.push(request) });
     const ref = { resource: pods, namespace: 'default', name: 'p' };
     await kube.get(ref);
-    await faultOf(kube.mergePatch(ref, {}, { subresource: 'status' }));
+    await expectKubeError(kube.mergePatch(ref, {}, { subresource: 'status' }));
     fake.inject.fault({ how: 'hang' });
-    await faultOf(kube.get(ref, { deadlineMs: 10 }));
+    await expectKubeError(kube.get(ref, { deadlineMs: 10 }));
     assert.deepEqual(
       observed.map(({ verb, resource, status }) => [verb, resource, status]),
       [
@@ -254,9 +256,9 @@ describe('the Kubernetes client', () => {
       const url = await streaming((response) => response.write(event('a')));
       const events = watch(url, { idleTimeoutMs: 500 });
       assert.equal((await events.next()).done, false);
-      const fault = faultOf(events.next());
+      const error = expectKubeError(events.next());
       t.mock.timers.tick(500);
-      assert.equal((await fault).reason, 'Timeout');
+      assert.equal((await error).reason, 'Timeout');
     });
 
     test('stays open as long as data arrives', async (t) => {
@@ -276,25 +278,25 @@ describe('the Kubernetes client', () => {
     ] as const) {
       test(`fails with Malformed on a line that ${what}, because an event was lost`, async () => {
         const url = await streaming((response) => response.write(`${line}\n`));
-        assert.equal((await faultOf(watch(url).next())).reason, 'Malformed');
+        assert.equal((await expectKubeError(watch(url).next())).reason, 'Malformed');
       });
     }
 
     test('fails with Malformed when the stream ends mid-line', async () => {
       const url = await streaming((response) => response.end('{"type":"ADDED"'));
-      assert.equal((await faultOf(watch(url).next())).reason, 'Malformed');
+      assert.equal((await expectKubeError(watch(url).next())).reason, 'Malformed');
     });
 
     test('fails with Gone on an ERROR event with code 410', async () => {
       const url = await streaming((response) =>
         response.write('{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n'),
       );
-      assert.equal((await faultOf(watch(url).next())).reason, 'Gone');
+      assert.equal((await expectKubeError(watch(url).next())).reason, 'Gone');
     });
 
     test('fails with Unavailable when the connection breaks', async () => {
       const url = await streaming((response) => setImmediate(() => response.socket?.resetAndDestroy()));
-      assert.equal((await faultOf(watch(url).next())).reason, 'Unavailable');
+      assert.equal((await expectKubeError(watch(url).next())).reason, 'Unavailable');
     });
 
     test('leaks no listeners on a long-lived signal', async () => {
@@ -307,24 +309,24 @@ describe('the Kubernetes client', () => {
 
   describe('credentials', () => {
     const account = async (token: string): Promise<string> => {
-      const folder = await mkdtemp(path.join(tmpdir(), 'account-'));
-      open.push(() => rm(folder, { recursive: true }));
-      await writeFile(path.join(folder, 'token'), `${token}\n`);
-      await writeFile(path.join(folder, 'ca.crt'), 'one');
-      await writeFile(path.join(folder, 'namespace'), 'etcd-system');
-      return folder;
+      const directory = await mkdtemp(path.join(tmpdir(), 'account-'));
+      open.push(() => rm(directory, { recursive: true }));
+      await writeFile(path.join(directory, 'token'), `${token}\n`);
+      await writeFile(path.join(directory, 'ca.crt'), 'one');
+      await writeFile(path.join(directory, 'namespace'), 'etcd-system');
+      return directory;
     };
     const env = { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '6443' };
 
     test("are read from the Pod's files, and a rotated token is used within a minute on the same connections", async () => {
-      const folder = await account('first');
+      const directory = await account('first');
       const clock = fakeClock();
-      const access = await podAccess(env, folder, clock);
+      const access = await podAccess(env, directory, clock);
       assert.equal(access.server.href, 'https://[fd00::1]:6443/');
       assert.equal(access.namespace, 'etcd-system');
       const first = await access.credentials();
       assert.equal(first.headers.authorization, 'Bearer first');
-      await writeFile(path.join(folder, 'token'), 'second');
+      await writeFile(path.join(directory, 'token'), 'second');
       assert.equal((await access.credentials()).headers.authorization, 'Bearer first', 'read at most once a minute');
       await clock.advance(61_000);
       const second = await access.credentials();
@@ -333,32 +335,32 @@ describe('the Kubernetes client', () => {
     });
 
     test('get a new agent when the CA changes, because the old one trusts the wrong CA', async () => {
-      const folder = await account('token');
-      const access = await podAccess(env, folder, fakeClock());
+      const directory = await account('token');
+      const access = await podAccess(env, directory, fakeClock());
       const first = await access.credentials();
-      await writeFile(path.join(folder, 'ca.crt'), 'two');
+      await writeFile(path.join(directory, 'ca.crt'), 'two');
       access.expire();
       assert.notEqual((await access.credentials()).agent, first.agent);
     });
 
     test('fail the call if they are unreadable, and are reloaded by the next one', async () => {
-      const folder = await account('token');
-      const access = await podAccess(env, folder, fakeClock());
-      await rm(path.join(folder, 'token'));
+      const directory = await account('token');
+      const access = await podAccess(env, directory, fakeClock());
+      await rm(path.join(directory, 'token'));
       const kube = createKube({ access });
-      assert.equal((await faultOf(kube.get(at))).reason, 'Unavailable');
-      await writeFile(path.join(folder, 'token'), 'back');
+      assert.equal((await expectKubeError(kube.get(at))).reason, 'Unavailable');
+      await writeFile(path.join(directory, 'token'), 'back');
       assert.equal((await access.credentials()).headers.authorization, 'Bearer back');
     });
 
     test('time out if loading hangs', async () => {
-      const folder = await account('token');
+      const directory = await account('token');
       const clock = fakeClock();
-      const access = await podAccess(env, folder, clock);
-      const token = path.join(folder, 'token');
+      const access = await podAccess(env, directory, clock);
+      const token = path.join(directory, 'token');
       await rm(token);
       execFileSync('mkfifo', [token]);
-      const call = faultOf(createKube({ access }).get(at));
+      const call = expectKubeError(createKube({ access }).get(at));
       await clock.armed(1);
       await clock.advance(10_000);
       assert.equal((await call).reason, 'Timeout');
@@ -378,13 +380,13 @@ describe('the Kubernetes client', () => {
       fake.inject.fault({ status: 401, times: 1 });
       await kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } });
       fake.inject.fault({ status: 401, times: 2 });
-      assert.equal((await faultOf(kube.get(at))).reason, 'Unauthorized');
+      assert.equal((await expectKubeError(kube.get(at))).reason, 'Unauthorized');
       assert.equal(expired, 2);
     });
 
     test("are taken from the kubeconfig's current context", async () => {
-      const folder = await account('unused');
-      const file = path.join(folder, 'config');
+      const directory = await account('unused');
+      const file = path.join(directory, 'config');
       await writeFile(
         file,
         `apiVersion: v1
@@ -414,8 +416,8 @@ users:
     });
 
     test("prefer KUBECONFIG to the Pod's service account, so that a developer in a Pod can target another cluster", async () => {
-      const folder = await account('unused');
-      const file = path.join(folder, 'config');
+      const directory = await account('unused');
+      const file = path.join(directory, 'config');
       await writeFile(file, 'current-context: a\ncontexts: []\nclusters: []\nusers: []\n');
       const before = process.env.KUBECONFIG;
       process.env.KUBECONFIG = file;

@@ -10,7 +10,7 @@ import {
   type Resource,
   type Stored,
 } from '../../ports/kube.ts';
-import { type Call, faultOf, stored } from './call.ts';
+import { type Call, createKubeError, requireStored } from './call.ts';
 import { list } from './paged-list.ts';
 import { type KubeClientConfig, send } from './request.ts';
 import { watch } from './watch-stream.ts';
@@ -19,29 +19,29 @@ const SSA = 'application/apply-patch+yaml';
 const MERGE_PATCH = 'application/merge-patch+json';
 const JSON_PATCH = 'application/json-patch+json';
 
-const typed = <O extends KubeObject>(of: Resource, object: O): O => ({
+const withTypeMeta = <O extends KubeObject>(of: Resource, object: O): O => ({
   apiVersion: apiVersionOf(of),
   kind: of.kind,
   ...object,
 });
 
-const creation = (of: Resource, object: KubeObject, query: NonNullable<Call['query']>): Call => ({
+const buildCreateCall = (of: Resource, object: KubeObject, query: NonNullable<Call['query']>): Call => ({
   verb: 'create',
   method: 'POST',
   resource: of,
   namespace: object.metadata?.namespace,
   query,
-  body: typed(of, object),
+  body: withTypeMeta(of, object),
 });
 
 export const createKube = (config: KubeClientConfig): Kube => {
   const sendForObject = async <T extends KubeObject>(call: Call, options: CallOptions = {}): Promise<Stored<T>> => {
-    const object = stored<T>(call, await send(config, call, options));
-    const meant = call.method === 'PATCH' ? (call.body as KubeObject).metadata?.uid : undefined;
+    const object = requireStored<T>(call, await send(config, call, options));
+    const expectedUid = call.method === 'PATCH' ? (call.body as KubeObject).metadata?.uid : undefined;
     // The status subresource of a custom resource ignores the UID, so this write hit a recreated object with the same
     // name. It cannot be undone, only reported.
-    if (meant !== undefined && meant !== object.metadata.uid) {
-      throw faultOf(call, 'Conflict', `expected uid ${meant}, but wrote to ${object.metadata.uid}`);
+    if (expectedUid !== undefined && expectedUid !== object.metadata.uid) {
+      throw createKubeError(call, 'Conflict', `expected uid ${expectedUid}, but wrote to ${object.metadata.uid}`);
     }
     return object;
   };
@@ -78,10 +78,10 @@ export const createKube = (config: KubeClientConfig): Kube => {
     list: (of, options) => list(config, of, options),
 
     create: async (of, object, options = {}) =>
-      await sendForObject(creation(of, object, { fieldManager: options.fieldManager }), options),
+      await sendForObject(buildCreateCall(of, object, { fieldManager: options.fieldManager }), options),
 
     dryRunCreate: async (of, object, options = {}) =>
-      (await send(config, creation(of, object, { dryRun: 'All' }), options)) as typeof object,
+      (await send(config, buildCreateCall(of, object, { dryRun: 'All' }), options)) as typeof object,
 
     apply: async (of, object, options) =>
       await sendForObject(
@@ -94,7 +94,7 @@ export const createKube = (config: KubeClientConfig): Kube => {
           subresource: options.subresource,
           query: { fieldManager: options.fieldManager, force: options.force },
           contentType: SSA,
-          body: typed(of, object),
+          body: withTypeMeta(of, object),
         },
         options,
       ),

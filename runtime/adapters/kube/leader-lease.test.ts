@@ -32,21 +32,21 @@ describe('the leader lease', () => {
       random: () => 0.5,
       onIncident: (incident) => {
         incidents.push(incident);
-        for (const look of waiting) look();
+        for (const check of waiting) check();
       },
     });
     open.push(() => lease.release());
-    const told = (what: LeaseIncident['what'], count = 1): Promise<void> =>
+    const waitFor = (what: LeaseIncident['what'], count = 1): Promise<void> =>
       new Promise((resolve) => {
-        const look = (): void => {
+        const check = (): void => {
           if (incidents.filter((incident) => incident.what === what).length < count) return;
-          waiting.delete(look);
+          waiting.delete(check);
           resolve();
         };
-        waiting.add(look);
-        look();
+        waiting.add(check);
+        check();
       });
-    return { lease, incidents, told };
+    return { lease, incidents, told: waitFor };
   };
 
   /** Advances the clock to the next timer and waits for the resulting requests to complete. */
@@ -146,7 +146,7 @@ describe('the leader lease', () => {
     const fake = await server();
     const clock = fakeClock();
     const begun = Promise.withResolvers<void>();
-    const goOn = Promise.withResolvers<void>();
+    const resume = Promise.withResolvers<void>();
     let patches = 0;
     const kube: Kube = {
       ...fake.kube,
@@ -157,7 +157,7 @@ describe('the leader lease', () => {
         if (!first) return answer;
         // The server has renewed the lease, but the response has not reached the candidate yet.
         begun.resolve();
-        await goOn.promise;
+        await resume.promise;
         return answer;
       },
     };
@@ -166,7 +166,7 @@ describe('the leader lease', () => {
     await clock.advance(3000);
     await begun.promise;
     const released = lease.release();
-    setImmediate(() => goOn.resolve());
+    setImmediate(() => resume.resolve());
     await released;
     assert.equal(holder(fake), '');
   });
@@ -201,7 +201,7 @@ describe('the leader lease', () => {
     const clock = fakeClock();
     const a = contend(fake, clock, 'a');
     await a.lease.acquired;
-    fake.state.vanish(leases, at);
+    fake.state.forceRemove(leases, at);
     await clock.advance(2000);
     await a.told('failed');
     while (holder(fake) === undefined) await fake.kube.get({ resource: leases, ...at });

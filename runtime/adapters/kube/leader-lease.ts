@@ -6,14 +6,14 @@
  * compared.
  */
 import type { Lease } from 'kubernetes-types/coordination/v1.js';
-import { type Clock, pause } from '../../ports/clock.ts';
+import { type Clock, sleep } from '../../ports/clock.ts';
 import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { systemClock } from '../system-clock.ts';
 
 export type LeaseIncident =
   | { what: 'waiting'; holder: string }
   | { what: 'acquired' }
-  | { what: 'failed'; fault: KubeError }
+  | { what: 'failed'; error: KubeError }
   | { what: 'lost'; why: string }
   | { what: 'released' };
 
@@ -78,7 +78,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
   let cancelDeadline = (): void => {};
   let waitingFor: string | undefined;
 
-  const look = (lease: Stored<Lease>): void => {
+  const observe = (lease: Stored<Lease>): void => {
     const renewal = `${lease.metadata.uid} ${lease.spec?.holderIdentity} ${lease.spec?.renewTime}`;
     if (renewal !== observedRenewal) seenAt = clock.elapsed();
     observedRenewal = renewal;
@@ -94,8 +94,8 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     stopping.abort();
   };
 
-  const noteRenewal = (sentAt: number, lease: Stored<Lease>): void => {
-    look(lease);
+  const recordRenewal = (sentAt: number, lease: Stored<Lease>): void => {
+    observe(lease);
     if (stopping.signal.aborted) return;
     const before = renewedAt;
     renewedAt = sentAt;
@@ -109,7 +109,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     }
   };
 
-  const specOf = (lease: Stored<Lease> | undefined): NonNullable<Lease['spec']> => {
+  const buildSpec = (lease: Stored<Lease> | undefined): NonNullable<Lease['spec']> => {
     const now = microTime(clock.now());
     const isOwn = lease?.spec?.holderIdentity === identity;
     return {
@@ -130,13 +130,13 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     if (!leading || observed === undefined) {
       const found = await kube.get(ref, call);
       if (found === undefined) {
-        noteRenewal(
+        recordRenewal(
           sentAt,
-          await kube.create(resources.leases, { metadata: { name, namespace }, spec: specOf(undefined) }, call),
+          await kube.create(resources.leases, { metadata: { name, namespace }, spec: buildSpec(undefined) }, call),
         );
         return;
       }
-      look(found);
+      observe(found);
     }
     const current = observed as Stored<Lease>;
     const holder = current.spec?.holderIdentity ?? '';
@@ -150,8 +150,8 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       }
     }
     const { resourceVersion, uid } = current.metadata;
-    const patch = { metadata: { resourceVersion, uid }, spec: specOf(current) };
-    noteRenewal(sentAt, await kube.mergePatch(ref, patch, call));
+    const patch = { metadata: { resourceVersion, uid }, spec: buildSpec(current) };
+    recordRenewal(sentAt, await kube.mergePatch(ref, patch, call));
   };
 
   const run = async (): Promise<void> => {
@@ -160,14 +160,14 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
         await attempt();
       } catch (error) {
         const fault = KubeError.from(error, `lease ${namespace}/${name}`);
-        report({ what: 'failed', fault });
+        report({ what: 'failed', error: fault });
         // Another process has updated or deleted the lease and may already be leader, so read it again immediately.
         if (isKubeError(fault, 'Conflict', 'NotFound', 'Invalid', 'AlreadyExists') && observed !== undefined) {
           observed = undefined;
           continue;
         }
       }
-      await pause(clock, retryMs * (0.9 + 0.2 * random()), stopping.signal);
+      await sleep(clock, retryMs * (0.9 + 0.2 * random()), stopping.signal);
     }
     acquired.reject(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: candidacy ended`));
   };
@@ -192,7 +192,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
         report({ what: 'released' });
       } catch (error) {
         // The lease will expire instead.
-        report({ what: 'failed', fault: KubeError.from(error, `lease ${namespace}/${name}`) });
+        report({ what: 'failed', error: KubeError.from(error, `lease ${namespace}/${name}`) });
       }
     },
   };

@@ -13,70 +13,70 @@ const secret = (name: string, text: string, namespace = 'ns') => ({
   data: { text: Buffer.from(text).toString('base64') },
 });
 
-const opened = () => {
+const setUp = () => {
   const clock = fakeClock(0);
   const store = fakeKubeStore({ now: clock.now });
   const { kube } = kubeInProcess(store);
-  const asked: string[] = [];
+  const requests: string[] = [];
   const watched: Kube = {
     ...kube,
     list: (resource, options) => {
-      asked.push(`${options?.namespace} ${options?.fieldSelector}`);
+      requests.push(`${options?.namespace} ${options?.fieldSelector}`);
       return kube.list(resource, options);
     },
   };
   const secrets = createNamedSecrets({ kube: watched, clock, random: () => 0.5 });
-  const told: string[] = [];
-  secrets.onChange((cluster) => told.push(cluster));
-  return { clock, store, secrets, told, asked, kube: watched };
+  const notified: string[] = [];
+  secrets.onChange((cluster) => notified.push(cluster));
+  return { clock, store, secrets, told: notified, asked: requests, kube: watched };
 };
 
 test('reads only the Secrets that a cluster references, each by name', async () => {
-  const { store, secrets, asked } = opened();
+  const { store, secrets, asked: requests } = setUp();
   store.put(resources.secrets, secret('mine', 'a'));
   store.put(resources.secrets, secret('somebody-else', 'b'));
   const views = await secrets.follow('ns/demo', 'ns', ['mine', 'late']);
   assert.equal(views.get('mine')?.is, 'there');
   assert.equal(views.get('late')?.is, 'absent');
-  assert.deepEqual(asked.toSorted(), ['ns metadata.name=late', 'ns metadata.name=mine']);
+  assert.deepEqual(requests.toSorted(), ['ns metadata.name=late', 'ns metadata.name=mine']);
   await secrets.stop();
 });
 
 test('notifies only the clusters that reference a Secret when it is created, changed or deleted', async () => {
-  const { store, secrets, told } = opened();
+  const { store, secrets, told: notified } = setUp();
   await secrets.follow('ns/demo', 'ns', ['late']);
   await secrets.follow('ns/other', 'ns', ['different']);
   await turn();
-  told.length = 0;
+  notified.length = 0;
   store.put(resources.secrets, secret('late', 'a'));
   await turn();
   await turn();
-  assert.deepEqual(told, ['ns/demo']);
+  assert.deepEqual(notified, ['ns/demo']);
   store.put(resources.secrets, secret('late', 'b'));
   await turn();
   await turn();
-  assert.deepEqual(told, ['ns/demo', 'ns/demo']);
+  assert.deepEqual(notified, ['ns/demo', 'ns/demo']);
   const [[, view]] = [...(await secrets.follow('ns/demo', 'ns', ['late']))] as [[string, { is: string }]];
   assert.equal(view.is, 'there');
   await secrets.stop();
 });
 
 test('watches a Secret until no cluster references it', async () => {
-  const { store, secrets, told } = opened();
+  const { store, secrets, told: notified } = setUp();
   await secrets.follow('ns/a', 'ns', ['shared']);
   await secrets.follow('ns/b', 'ns', ['shared']);
   secrets.forget('ns/a');
   await turn();
-  told.length = 0;
+  notified.length = 0;
   store.put(resources.secrets, secret('shared', 'a'));
   await turn();
   await turn();
-  assert.deepEqual(told, ['ns/b']);
+  assert.deepEqual(notified, ['ns/b']);
   await secrets.follow('ns/b', 'ns', []);
   store.put(resources.secrets, secret('shared', 'b'));
   await turn();
   await turn();
-  assert.deepEqual(told, ['ns/b']);
+  assert.deepEqual(notified, ['ns/b']);
   await secrets.stop();
 });
 

@@ -1,5 +1,5 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { type Clock, pause } from '../../ports/clock.ts';
+import { type Clock, sleep } from '../../ports/clock.ts';
 import { type Kube, resources } from '../../ports/kube.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
 import { systemClock } from '../system-clock.ts';
@@ -10,7 +10,7 @@ import type { WatchIncident } from './watch-loop.ts';
  * How long a reconcile waits for the initial sync. Otherwise every cluster's first reconcile would see its Secrets as
  * unread.
  */
-const FIRST_READING_MS = 1_500;
+const INITIAL_SYNC_MS = 1_500;
 
 export type NamedSecretsOptions = {
   readonly kube: Kube;
@@ -19,11 +19,11 @@ export type NamedSecretsOptions = {
   readonly onIncident?: ((incident: WatchIncident) => void) | undefined;
 };
 
-type Followed = {
+type WatchedSecret = {
   readonly cache: WatchCache<Secret>;
   readonly clusters: Set<string>;
   /** The last error, cleared by the next successful response. */
-  trouble: string | undefined;
+  lastError: string | undefined;
 };
 
 /**
@@ -32,16 +32,16 @@ type Followed = {
  */
 export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets => {
   const clock = options.clock ?? systemClock;
-  const followed = new Map<string, Followed>();
-  const named = new Map<string, ReadonlySet<string>>();
+  const watches = new Map<string, WatchedSecret>();
+  const referencesByCluster = new Map<string, ReadonlySet<string>>();
   const listeners = new Set<(cluster: string) => void>();
-  const endings = new Set<Promise<void>>();
+  const pendingStops = new Set<Promise<void>>();
 
   const notify = (clusters: ReadonlySet<string>): void => {
     for (const cluster of clusters) for (const listener of listeners) listener(cluster);
   };
 
-  const begin = (namespace: string, name: string): Followed => {
+  const startWatch = (namespace: string, name: string): WatchedSecret => {
     const clusters = new Set<string>();
     const cache = startWatchCache<Secret>({
       kube: options.kube,
@@ -52,15 +52,15 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
       clock: options.clock,
       random: options.random,
       onIncident: (incident) => {
-        const before = own.trouble;
-        if (incident.what === 'failed') own.trouble = incident.fault.message;
-        if (incident.what === 'listed' || incident.what === 'connected') own.trouble = undefined;
+        const before = own.lastError;
+        if (incident.what === 'failed') own.lastError = incident.error.message;
+        if (incident.what === 'listed' || incident.what === 'connected') own.lastError = undefined;
         // The initial sync failed or is late, and a reconcile may have proceeded without it, so enqueue another.
-        if (!cache.hasSynced() && own.trouble !== before) notify(clusters);
+        if (!cache.hasSynced() && own.lastError !== before) notify(clusters);
         options.onIncident?.(incident);
       },
     });
-    const own: Followed = { cache, clusters, trouble: undefined };
+    const own: WatchedSecret = { cache, clusters, lastError: undefined };
     cache.onChange(() => notify(clusters));
     cache.synced.then(
       () => notify(clusters),
@@ -69,25 +69,25 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
     return own;
   };
 
-  const letGo = (key: string, cluster: string): void => {
-    const own = followed.get(key);
+  const release = (key: string, cluster: string): void => {
+    const own = watches.get(key);
     own?.clusters.delete(cluster);
     if (own === undefined || own.clusters.size > 0) return;
-    followed.delete(key);
-    const ending = own.cache.stop().finally(() => endings.delete(ending));
-    endings.add(ending);
+    watches.delete(key);
+    const pendingStop = own.cache.stop().finally(() => pendingStops.delete(pendingStop));
+    pendingStops.add(pendingStop);
   };
 
-  const view = ({ cache, trouble }: Followed, namespace: string, name: string): SecretView => {
-    if (!cache.hasSynced()) return { is: 'unread', why: trouble ?? 'the API server has not responded yet' };
+  const view = ({ cache, lastError }: WatchedSecret, namespace: string, name: string): SecretView => {
+    if (!cache.hasSynced()) return { is: 'unread', why: lastError ?? 'the API server has not responded yet' };
     const secret = cache.get(namespace, name);
     return secret === undefined ? { is: 'absent' } : { is: 'there', secret };
   };
 
   const set = (cluster: string, keys: ReadonlySet<string>): void => {
-    for (const key of named.get(cluster) ?? []) if (!keys.has(key)) letGo(key, cluster);
-    if (keys.size === 0) named.delete(cluster);
-    else named.set(cluster, keys);
+    for (const key of referencesByCluster.get(cluster) ?? []) if (!keys.has(key)) release(key, cluster);
+    if (keys.size === 0) referencesByCluster.delete(cluster);
+    else referencesByCluster.set(cluster, keys);
   };
 
   return {
@@ -95,34 +95,34 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
       const own = new Map(
         names.map((name) => {
           const key = `${namespace}/${name}`;
-          const present = followed.get(key) ?? begin(namespace, name);
-          followed.set(key, present);
+          const present = watches.get(key) ?? startWatch(namespace, name);
+          watches.set(key, present);
           present.clusters.add(cluster);
           return [name, present] as const;
         }),
       );
       set(cluster, new Set(names.map((name) => `${namespace}/${name}`)));
-      const late = [...own.values()].filter(({ cache, trouble }) => !cache.hasSynced() && trouble === undefined);
+      const late = [...own.values()].filter(({ cache, lastError }) => !cache.hasSynced() && lastError === undefined);
       if (late.length > 0) {
-        const enough = new AbortController();
+        const cancelWait = new AbortController();
         const first = Promise.allSettled(late.map(({ cache }) => cache.synced));
-        await Promise.race([first, pause(clock, FIRST_READING_MS, enough.signal)]);
-        enough.abort();
+        await Promise.race([first, sleep(clock, INITIAL_SYNC_MS, cancelWait.signal)]);
+        cancelWait.abort();
       }
       return new Map([...own].map(([name, one]) => [name, view(one, namespace, name)]));
     },
     get: (namespace, name) => {
-      const own = followed.get(`${namespace}/${name}`);
+      const own = watches.get(`${namespace}/${name}`);
       return own === undefined
         ? { is: 'unread', why: 'the operator does not watch this Secret' }
         : view(own, namespace, name);
     },
-    keep: (secret) => followed.get(`${secret.metadata.namespace}/${secret.metadata.name}`)?.cache.observe(secret),
+    keep: (secret) => watches.get(`${secret.metadata.namespace}/${secret.metadata.name}`)?.cache.observe(secret),
     forget: (cluster) => set(cluster, new Set()),
     onChange: (listener) => listeners.add(listener),
     stop: async () => {
-      for (const cluster of [...named.keys()]) set(cluster, new Set());
-      await Promise.all(endings);
+      for (const cluster of [...referencesByCluster.keys()]) set(cluster, new Set());
+      await Promise.all(pendingStops);
     },
   };
 };

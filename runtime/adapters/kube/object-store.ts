@@ -27,7 +27,7 @@ export type ObjectStore<T extends KubeObject> = {
   /** Records that the object did not exist at `version`. Returns false if it was not stored or a newer version is. */
   drop(object: Stored<T>, version: bigint): boolean;
   /** Replaces the contents with a full list. Returns the version of each changed object, keyed by UID. */
-  absorb(items: readonly Stored<T>[], listVersion: bigint): Map<string, bigint>;
+  replace(items: readonly Stored<T>[], listVersion: bigint): Map<string, bigint>;
 };
 
 type Entry<T extends KubeObject> = { object: Stored<T>; version: bigint; index: string | undefined };
@@ -40,7 +40,7 @@ const TOMBSTONE_MS = 600_000;
  * Resource Version"), and older servers behave the same way. Without an ordering, a late write response could overwrite
  * a newer event.
  */
-export const versionOf = (object: Stored<KubeObject>): bigint => BigInt(object.metadata.resourceVersion);
+export const resourceVersionOf = (object: Stored<KubeObject>): bigint => BigInt(object.metadata.resourceVersion);
 
 const idOf = (object: Stored<KubeObject>): string => `${object.metadata.namespace ?? ''}/${object.metadata.name}`;
 
@@ -122,7 +122,7 @@ export const createObjectStore = <T extends KubeObject>(
 
   const put = (object: Stored<T>): boolean => {
     const { uid } = object.metadata;
-    const version = versionOf(object);
+    const version = resourceVersionOf(object);
     if (tombstones.isBuried(uid, version)) return false;
     const id = idOf(object);
     const entry = entries.get(id);
@@ -148,12 +148,12 @@ export const createObjectStore = <T extends KubeObject>(
     },
     put,
     drop,
-    absorb: (items, listVersion) => {
+    replace: (items, listVersion) => {
       const changed = new Map<string, bigint>();
       const present = new Set<string>();
       for (const item of items) {
         present.add(item.metadata.uid);
-        if (put(item)) changed.set(item.metadata.uid, versionOf(item));
+        if (put(item)) changed.set(item.metadata.uid, resourceVersionOf(item));
       }
       for (const { object } of [...entries.values()]) {
         if (present.has(object.metadata.uid)) continue;

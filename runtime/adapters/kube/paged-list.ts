@@ -7,7 +7,7 @@ import {
   type Resource,
   type Stored,
 } from '../../ports/kube.ts';
-import { type Call, faultOf, stored } from './call.ts';
+import { type Call, createKubeError, requireStored } from './call.ts';
 import { type KubeClientConfig, send } from './request.ts';
 
 type Page<T extends KubeObject> = {
@@ -44,11 +44,11 @@ const readPage = async <T extends KubeObject>(
     items?: unknown[] | null;
   };
   if (metadata?.resourceVersion === undefined || !(Array.isArray(items) || items === null)) {
-    throw faultOf(call, 'Malformed', 'list lacks items or resourceVersion');
+    throw createKubeError(call, 'Malformed', 'list lacks items or resourceVersion');
   }
   const type = { apiVersion: apiVersionOf(of), kind: of.kind };
   return {
-    items: (items ?? []).map((item) => Object.assign(stored<T>(call, item), type)),
+    items: (items ?? []).map((item) => Object.assign(requireStored<T>(call, item), type)),
     resourceVersion: metadata.resourceVersion,
     next: metadata.continue === '' ? undefined : metadata.continue,
   };

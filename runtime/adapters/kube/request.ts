@@ -3,20 +3,20 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage } from
 import { request as httpsRequest } from 'node:https';
 import { type CallOptions, type KubeError, resources } from '../../ports/kube.ts';
 import {
+  buildPath,
   type Call,
-  cancelled,
-  faultFrom,
-  faultOf,
-  faultOfStatus,
+  cancelledError,
+  createKubeError,
+  errorFromStatus,
   type KubeVerb,
-  kindOf,
   parse,
-  pathOf,
+  resourceLabel,
+  toKubeError,
 } from './call.ts';
 import type { KubeAccess, KubeCredentials } from './kube-access.ts';
-import type { Asked } from './shared-connections.ts';
+import type { PendingRequest } from './shared-connections.ts';
 
-export type KubeRequestSeen = {
+export type ObservedKubeRequest = {
   verb: KubeVerb;
   /** The plural resource name and any subresource: `pods`, `etcdquorums/status`. */
   resource: string;
@@ -30,12 +30,12 @@ export type KubeClientConfig = {
   access: KubeAccess;
   /** The `User-Agent` header, which appears in audit logs. */
   userAgent?: string;
-  onRequest?: (observed: KubeRequestSeen) => void;
+  onRequest?: (observed: ObservedKubeRequest) => void;
   /** Called with the server's `Warning` headers, such as those about deprecated versions or dropped unknown fields. */
   onWarning?: (warning: string) => void;
 };
 
-type Answer = { status: number; text: string; retryAfterMs: number | undefined };
+type BufferedResponse = { status: number; text: string; retryAfterMs: number | undefined };
 
 const DEADLINE_MS = 10_000;
 /** Far above the size of any object or page. An endless body must fail rather than exhaust memory. */
@@ -43,7 +43,7 @@ const MAX_BODY = 256 * 1024 * 1024;
 
 /** Some management planes serve the API under a path prefix. */
 const fullPath = ({ access: { server } }: KubeClientConfig, call: Call): string =>
-  server.pathname.replace(/\/$/, '') + pathOf(call);
+  server.pathname.replace(/\/$/, '') + buildPath(call);
 
 const headersFor = ({ userAgent = 'etcd-operator' }: KubeClientConfig, { headers }: KubeCredentials) => ({
   ...headers,
@@ -56,7 +56,8 @@ export const openShared = async (
   config: KubeClientConfig,
   call: Call,
   credentials: KubeCredentials,
-): Promise<Asked | undefined> => await credentials.shared?.get(fullPath(config, call), headersFor(config, credentials));
+): Promise<PendingRequest | undefined> =>
+  await credentials.shared?.get(fullPath(config, call), headersFor(config, credentials));
 
 export const open = (
   config: KubeClientConfig,
@@ -81,7 +82,7 @@ export const open = (
   });
 };
 
-export const passWarnings = (
+export const forwardWarnings = (
   { onWarning }: KubeClientConfig,
   { headers: { warning } }: Pick<IncomingMessage, 'headers'>,
 ): void => {
@@ -92,18 +93,18 @@ export const passWarnings = (
  * Converts an error response to a KubeError. The body may not be JSON, because proxies and load balancers respond in
  * HTML.
  */
-export const refusalOf = (call: Call, { status, text, retryAfterMs }: Answer): KubeError => {
+export const errorFromResponse = (call: Call, { status, text, retryAfterMs }: BufferedResponse): KubeError => {
   let body: unknown;
   try {
     body = JSON.parse(text);
   } catch {
     // Not JSON, but the HTTP status is enough to classify the error.
   }
-  return faultOfStatus(call, status, body, retryAfterMs);
+  return errorFromStatus(call, status, body, retryAfterMs);
 };
 
-export const retryAfterOf = (answer: Pick<IncomingMessage, 'headers'>): number | undefined => {
-  const seconds = Number(answer.headers['retry-after'] ?? Number.NaN);
+export const parseRetryAfter = (response: Pick<IncomingMessage, 'headers'>): number | undefined => {
+  const seconds = Number(response.headers['retry-after'] ?? Number.NaN);
   return Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : undefined;
 };
 
@@ -113,11 +114,11 @@ const exchange = (
   call: Call,
   credentials: KubeCredentials,
   { signal, deadlineMs = DEADLINE_MS }: CallOptions,
-): Promise<Answer> =>
+): Promise<BufferedResponse> =>
   new Promise((resolve, reject) => {
     const started = performance.now();
     const payload = call.body === undefined ? undefined : JSON.stringify(call.body);
-    const { largestAnswer: largest = MAX_BODY } = call;
+    const { maxResponseBytes: maxBytes = MAX_BODY } = call;
     const request = open(config, call, credentials, payload);
     let status = 0;
 
@@ -130,33 +131,36 @@ const exchange = (
       finished = true;
       clearTimeout(deadline);
       signal?.removeEventListener('abort', abort);
-      config.onRequest?.({ verb: call.verb, resource: kindOf(call), status, ms: performance.now() - started });
+      config.onRequest?.({ verb: call.verb, resource: resourceLabel(call), status, ms: performance.now() - started });
       settle();
     };
     const fail = (error: Error): void => finish(() => reject(why ?? error));
-    const end = (fault: KubeError): void => {
-      why ??= fault;
-      request.destroy(fault);
+    const end = (error: KubeError): void => {
+      why ??= error;
+      request.destroy(error);
     };
-    const abort = (): void => end(cancelled(call));
-    const deadline = setTimeout(() => end(faultOf(call, 'Timeout', `no response within ${deadlineMs} ms`)), deadlineMs);
+    const abort = (): void => end(cancelledError(call));
+    const deadline = setTimeout(
+      () => end(createKubeError(call, 'Timeout', `no response within ${deadlineMs} ms`)),
+      deadlineMs,
+    );
     signal?.addEventListener('abort', abort, { once: true });
 
     request.on('error', fail);
-    request.on('response', (answer) => {
+    request.on('response', (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
-      answer.on('data', (chunk: Buffer) => {
+      response.on('data', (chunk: Buffer) => {
         size += chunk.length;
-        if (size > largest) end(faultOf(call, 'Malformed', `response exceeds ${largest} bytes`));
+        if (size > maxBytes) end(createKubeError(call, 'Malformed', `response exceeds ${maxBytes} bytes`));
         else chunks.push(chunk);
       });
-      answer.on('error', fail);
-      answer.on('end', () => {
-        status = answer.statusCode ?? 0;
-        passWarnings(config, answer);
+      response.on('error', fail);
+      response.on('end', () => {
+        status = response.statusCode ?? 0;
+        forwardWarnings(config, response);
         const text = (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)).toString('utf8');
-        finish(() => resolve({ status, text, retryAfterMs: retryAfterOf(answer) }));
+        finish(() => resolve({ status, text, retryAfterMs: parseRetryAfter(response) }));
       });
     });
     request.end(payload);
@@ -165,33 +169,33 @@ const exchange = (
   });
 
 /** Returns a successful response. Retries only where that cannot repeat a write. */
-const answered = async (config: KubeClientConfig, call: Call, options: CallOptions): Promise<Answer> => {
+const sendWithRetry = async (config: KubeClientConfig, call: Call, options: CallOptions): Promise<BufferedResponse> => {
   if (call.resource.namespaced && call.name !== undefined && call.namespace === undefined) {
-    throw faultOf(call, 'BadRequest', `${call.resource.plural} require a namespace`);
+    throw createKubeError(call, 'BadRequest', `${call.resource.plural} require a namespace`);
   }
-  let refused = false;
+  let reauthenticated = false;
   let reset = false;
   for (;;) {
-    if (options.signal?.aborted) throw cancelled(call);
+    if (options.signal?.aborted) throw cancelledError(call);
     try {
-      const answer = await exchange(config, call, await config.access.credentials(), options);
-      if (answer.status >= 200 && answer.status < 300) return answer;
-      if (answer.status !== 401 || refused) throw refusalOf(call, answer);
+      const response = await exchange(config, call, await config.access.credentials(), options);
+      if (response.status >= 200 && response.status < 300) return response;
+      if (response.status !== 401 || reauthenticated) throw errorFromResponse(call, response);
       // An unauthorized request was not executed, so any verb can be retried after reloading the token.
-      refused = true;
+      reauthenticated = true;
       config.access.expire();
     } catch (error) {
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
       // The server closed a keep-alive connection during the request. Reads can be retried, but only the caller can
       // determine whether a write took effect.
-      if (code !== 'ECONNRESET' || call.method !== 'GET' || reset) throw faultFrom(call, error);
+      if (code !== 'ECONNRESET' || call.method !== 'GET' || reset) throw toKubeError(call, error);
       reset = true;
     }
   }
 };
 
 export const send = async (config: KubeClientConfig, call: Call, options: CallOptions = {}): Promise<unknown> => {
-  const { text, status } = await answered(config, call, options);
+  const { text, status } = await sendWithRetry(config, call, options);
   return parse(call, text, status);
 };
 
@@ -199,7 +203,7 @@ export const send = async (config: KubeClientConfig, call: Call, options: CallOp
 const MAX_POD_BYTES = 4 * 1024 * 1024;
 
 /** Sends a GET to a Pod through the API server proxy, which requires `get` permission on `pods/proxy`. */
-export const askPod = async (
+export const getFromPod = async (
   config: KubeClientConfig,
   pod: { readonly namespace: string; readonly name: string; readonly port: number; readonly path: string },
   options: CallOptions = {},
@@ -207,7 +211,7 @@ export const askPod = async (
   const { namespace, name, port, path } = pod;
   const call: Call = {
     ...{ verb: 'get', method: 'GET', resource: resources.pods, namespace, name: `${name}:${port}` },
-    ...{ subresource: `proxy/${path}`, largestAnswer: MAX_POD_BYTES },
+    ...{ subresource: `proxy/${path}`, maxResponseBytes: MAX_POD_BYTES },
   };
-  return (await answered(config, call, options)).text;
+  return (await sendWithRetry(config, call, options)).text;
 };

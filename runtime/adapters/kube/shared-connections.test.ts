@@ -8,27 +8,27 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Server } from 'node:tls';
-import { authority, serverIdentity } from '../../../test/e2e/own-secrets.ts';
+import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
 import { type Kube, KubeError, resources, type WatchEvent } from '../../ports/kube.ts';
 import { podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
 
-const ca = authority('kubernetes');
+const ca = createCa('kubernetes');
 const names = { cluster: 'kubernetes', namespace: 'default' };
 const { certificate: cert, key } = serverIdentity(ca, names, { dnsNames: ['localhost'] });
 
 /** A client with in-cluster credentials, connected to `server`. */
-const clientOf = async (t: TestContext, server: Server): Promise<Kube> => {
+const connectTo = async (t: TestContext, server: Server): Promise<Kube> => {
   server.listen(0, 'localhost');
   await once(server, 'listening');
   t.after(() => server.close());
-  const folder = await mkdtemp(path.join(tmpdir(), 'account-'));
-  t.after(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(path.join(tmpdir(), 'account-'));
+  t.after(() => rm(directory, { recursive: true }));
   const files = { token: 'word', 'ca.crt': ca.certificate, namespace: 'default' };
-  for (const [name, text] of Object.entries(files)) await writeFile(path.join(folder, name), text);
+  for (const [name, text] of Object.entries(files)) await writeFile(path.join(directory, name), text);
   const { port } = server.address() as AddressInfo;
   const env = { KUBERNETES_SERVICE_HOST: 'localhost', KUBERNETES_SERVICE_PORT: String(port) };
-  const access = await podAccess(env, folder);
+  const access = await podAccess(env, directory);
   t.after(() => access.close());
   return createKube({ access });
 };
@@ -48,7 +48,7 @@ const serveBoth = (t: TestContext, maxConcurrentStreams: number) => {
     allowHTTP1: true,
     settings: { maxConcurrentStreams },
   });
-  const asked: string[] = [];
+  const requests: string[] = [];
   let open = 0;
   server.on('session', (session) => {
     sessions.add(session);
@@ -56,7 +56,7 @@ const serveBoth = (t: TestContext, maxConcurrentStreams: number) => {
   });
   server.on('request', (request, response) => {
     open += 1;
-    asked.push(`HTTP/${request.httpVersion} ${request.headers.authorization}`);
+    requests.push(`HTTP/${request.httpVersion} ${request.headers.authorization}`);
     response.on('close', () => {
       open -= 1;
     });
@@ -66,7 +66,7 @@ const serveBoth = (t: TestContext, maxConcurrentStreams: number) => {
   t.after(() => {
     for (const session of sessions) session.destroy();
   });
-  return { server, sessions, asked, open: () => open };
+  return { server, sessions, asked: requests, open: () => open };
 };
 
 const watchOne = (
@@ -94,8 +94,8 @@ const until = async (holds: () => boolean): Promise<void> => {
 };
 
 test('watches share as few connections as the server allows, and stop when their signals abort', async (t) => {
-  const { server, sessions, asked, open } = serveBoth(t, 10);
-  const kube = await clientOf(t, server);
+  const { server, sessions, asked: requests, open } = serveBoth(t, 10);
+  const kube = await connectTo(t, server);
   const stop = new AbortController();
   const watches = Array.from({ length: 25 }, (_, n) => watchOne(t, kube, `s${n}`, stop.signal));
   const first = await Promise.all(watches.map((one) => one.next()));
@@ -104,7 +104,7 @@ test('watches share as few connections as the server allows, and stop when their
     watches.map((_, n) => ({ type: 'BOOKMARK', resourceVersion: String(n) })),
   );
   assert.equal(sessions.size, 3);
-  assert.deepEqual([...new Set(asked)], ['HTTP/2.0 Bearer word']);
+  assert.deepEqual([...new Set(requests)], ['HTTP/2.0 Bearer word']);
   stop.abort();
   const ends = await Promise.allSettled(watches.map((one) => one.next()));
   assert.ok(ends.every((end) => end.status === 'rejected' && (end.reason as KubeError).reason === 'Cancelled'));
@@ -115,7 +115,7 @@ test('a broken connection fails its watches, and the next watch gets a new conne
   const { server } = serveBoth(t, 10);
   const sockets: Socket[] = [];
   server.on('connection', (socket) => sockets.push(socket));
-  const kube = await clientOf(t, server);
+  const kube = await connectTo(t, server);
   const watches = [watchOne(t, kube, 's1'), watchOne(t, kube, 's2')];
   await Promise.all(watches.map((one) => one.next()));
   assert.equal(sockets.length, 1);
@@ -129,7 +129,7 @@ test('a broken connection fails its watches, and the next watch gets a new conne
 
 test('a server without HTTP/2 gets a connection for each watch', async (t) => {
   const server = createServer({ cert, key }, (_, response) => response.end(bookmark('7')));
-  const kube = await clientOf(t, server);
+  const kube = await connectTo(t, server);
   const observed = await watchOne(t, kube, 's7').next();
   assert.deepEqual(observed.value, { type: 'BOOKMARK', resourceVersion: '7' });
 });
@@ -137,7 +137,7 @@ test('a server without HTTP/2 gets a connection for each watch', async (t) => {
 test('a server that closes every connection causes an Unavailable error', async (t) => {
   const server = createSecureServer({ cert, key });
   server.on('session', (session) => session.destroy());
-  const kube = await clientOf(t, server);
+  const kube = await connectTo(t, server);
   const watch = watchOne(t, kube, 's1');
   await assert.rejects(watch.next(), (error) => error instanceof KubeError && error.reason === 'Unavailable');
 });

@@ -22,33 +22,33 @@ const CONNECT_MS = 10_000;
 const PING_MS = 20_000;
 
 /** A response whose body is read like that of a Node.js IncomingMessage. */
-export type Answer = AsyncIterable<Buffer> & {
+export type StreamingResponse = AsyncIterable<Buffer> & {
   readonly statusCode?: number | undefined;
   readonly headers: IncomingHttpHeaders;
 };
 
 /** A request in flight. */
-export type Asked = { readonly answer: Promise<Answer>; destroy(fault?: KubeError): void };
+export type PendingRequest = { readonly response: Promise<StreamingResponse>; destroy(error?: KubeError): void };
 
 export type SharedConnections = {
   /** Returns undefined if the server does not support HTTP/2, in which case the caller needs a dedicated connection. */
-  get(path: string, headers: Readonly<Record<string, string>>): Promise<Asked | undefined>;
+  get(path: string, headers: Readonly<Record<string, string>>): Promise<PendingRequest | undefined>;
 };
 
-type Connection = { readonly session: ClientHttp2Session; readonly most: number; requests: number };
+type Connection = { readonly session: ClientHttp2Session; readonly maxRequests: number; requests: number };
 
 const unavailable = (why: string): KubeError => new KubeError('Unavailable', `shared connection: Unavailable: ${why}`);
 
 const keepAlive = (session: ClientHttp2Session): void => {
-  let answered = true;
+  let acknowledged = true;
   const timer = setInterval(() => {
-    if (!answered) {
+    if (!acknowledged) {
       session.destroy(unavailable(`no ping response within ${PING_MS} ms`));
       return;
     }
-    answered = false;
+    acknowledged = false;
     session.ping(() => {
-      answered = true;
+      acknowledged = true;
     });
   }, PING_MS).unref();
   session.once('close', () => clearInterval(timer));
@@ -80,13 +80,13 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
     session.on('error', () => {});
     keepAlive(session);
     const { maxConcurrentStreams = MAX_REQUESTS } = session.remoteSettings;
-    return { session, most: Math.max(1, Math.min(MAX_REQUESTS, maxConcurrentStreams)), requests: 0 };
+    return { session, maxRequests: Math.max(1, Math.min(MAX_REQUESTS, maxConcurrentStreams)), requests: 0 };
   } finally {
     clearTimeout(timer);
   }
 };
 
-const answerTo = (stream: ClientHttp2Stream): Promise<Answer> =>
+const awaitResponse = (stream: ClientHttp2Stream): Promise<StreamingResponse> =>
   new Promise((resolve, reject) => {
     stream.on('error', reject);
     stream.on('close', () => reject(unavailable('closed before the response arrived')));
@@ -98,11 +98,11 @@ const answerTo = (stream: ClientHttp2Stream): Promise<Answer> =>
 export const createSharedConnections = (server: URL, tls: ConnectionOptions): SharedConnections => {
   const connections = new Set<Connection>();
   let dialling: Promise<Connection | undefined> | undefined;
-  let speaksHttp2 = true;
+  let supportsHttp2 = true;
 
   const add = async (): Promise<Connection | undefined> => {
     const connection = await dial(server, tls);
-    if (connection === undefined) speaksHttp2 = false;
+    if (connection === undefined) supportsHttp2 = false;
     else {
       connections.add(connection);
       connection.session.once('close', () => connections.delete(connection));
@@ -110,22 +110,22 @@ export const createSharedConnections = (server: URL, tls: ConnectionOptions): Sh
     return connection;
   };
 
-  const isUsable = ({ session, requests, most }: Connection): boolean =>
+  const isUsable = ({ session, requests, maxRequests: most }: Connection): boolean =>
     requests < most && !session.closed && !session.destroyed;
 
-  const send = (connection: Connection, path: string, headers: Readonly<Record<string, string>>): Asked => {
+  const send = (connection: Connection, path: string, headers: Readonly<Record<string, string>>): PendingRequest => {
     const stream = connection.session.request({ ...headers, ':method': 'GET', ':path': path });
     connection.requests += 1;
     stream.once('close', () => {
       connection.requests -= 1;
       if (connection.requests === 0) connection.session.close();
     });
-    return { answer: answerTo(stream), destroy: (fault) => stream.destroy(fault) };
+    return { response: awaitResponse(stream), destroy: (error) => stream.destroy(error) };
   };
 
   return {
     get: async (path, headers) => {
-      while (speaksHttp2) {
+      while (supportsHttp2) {
         const connection = [...connections].find(isUsable);
         if (connection !== undefined) return send(connection, path, headers);
         dialling ??= add().finally(() => {

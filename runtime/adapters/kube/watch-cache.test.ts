@@ -16,7 +16,7 @@ type Watched = {
   incidents: WatchIncident[];
   /** `+name` created, `~name` changed, `-name` deleted, each followed by the value of data.v. */
   changes: string[];
-  told(what: WatchIncident['what'], count?: number): Promise<void>;
+  waitFor(what: WatchIncident['what'], count?: number): Promise<void>;
   /** Resolves when `holds` returns true for the contents of the cache. */
   until(holds: () => boolean): Promise<void>;
 };
@@ -25,9 +25,9 @@ const watching = (kube: Kube, options: Partial<WatchCacheOptions<ConfigMap>> = {
   const clock = fakeClock();
   const incidents: WatchIncident[] = [];
   const changes: string[] = [];
-  const looking = new Set<() => void>();
-  const look = (): void => {
-    for (const one of looking) one();
+  const waiters = new Set<() => void>();
+  const notify = (): void => {
+    for (const one of waiters) one();
   };
   const cache = startWatchCache({
     kube,
@@ -37,31 +37,31 @@ const watching = (kube: Kube, options: Partial<WatchCacheOptions<ConfigMap>> = {
     ...options,
     onIncident: (incident) => {
       incidents.push(incident);
-      look();
+      notify();
     },
   });
   cache.onChange(({ name }, before, after) => {
     const value = (after ?? before)?.data?.v ?? '';
     changes.push(`${before === undefined ? '+' : after === undefined ? '-' : '~'}${name}${value}`);
-    look();
+    notify();
   });
   const until = (holds: () => boolean): Promise<void> =>
     new Promise((resolve) => {
       const one = (): void => {
         if (!holds()) return;
-        looking.delete(one);
+        waiters.delete(one);
         resolve();
       };
-      looking.add(one);
+      waiters.add(one);
       one();
     });
-  const told: Watched['told'] = (what, count = 1) =>
+  const waitFor: Watched['waitFor'] = (what, count = 1) =>
     until(() => incidents.filter((incident) => incident.what === what).length >= count);
-  return { cache, clock, incidents, changes, told, until };
+  return { cache, clock, incidents, changes, waitFor, until };
 };
 
 const reasons = (incidents: WatchIncident[]): string[] =>
-  incidents.flatMap((incident) => (incident.what === 'failed' ? [incident.fault.reason] : []));
+  incidents.flatMap((incident) => (incident.what === 'failed' ? [incident.error.reason] : []));
 
 describe('the watch cache', () => {
   const open: (() => Promise<void>)[] = [];
@@ -93,12 +93,12 @@ describe('the watch cache', () => {
     const { cache, changes, until } = await start();
     assert.equal(cache.get('default', 'a')?.data?.v, '1');
     assert.equal(lists(fake)[0]?.query.get('resourceVersion'), '0');
-    const asked = watches(fake)[0]?.query;
-    assert.equal(asked?.get('allowWatchBookmarks'), 'true');
-    assert.equal(asked.get('timeoutSeconds'), '360');
+    const query = watches(fake)[0]?.query;
+    assert.equal(query?.get('allowWatchBookmarks'), 'true');
+    assert.equal(query.get('timeoutSeconds'), '360');
     put('b', '1');
     put('a', '2');
-    fake.state.vanish(configmaps, at('b'));
+    fake.state.forceRemove(configmaps, at('b'));
     await until(() => changes.length === 4);
     assert.deepEqual(changes, ['+a1', '+b1', '~a2', '-b1']);
     assert.deepEqual(
@@ -137,7 +137,7 @@ describe('the watch cache', () => {
     put('a', '1');
     const { changes, until } = await start();
     fake.inject.hold();
-    fake.state.vanish(configmaps, at('a'));
+    fake.state.forceRemove(configmaps, at('a'));
     put('a', '2');
     fake.inject.compact();
     fake.inject.release();
@@ -178,8 +178,8 @@ describe('the watch cache', () => {
       const { fake, start } = await begin();
       const { cache, changes } = await start();
       fake.inject.hold();
-      const made = await fake.kube.create(configmaps, { metadata: at('a'), data: { v: '1' } });
-      cache.observe(made);
+      const created = await fake.kube.create(configmaps, { metadata: at('a'), data: { v: '1' } });
+      cache.observe(created);
       assert.equal(cache.get('default', 'a')?.data?.v, '1');
       fake.inject.release();
       await fake.kube.create(configmaps, { metadata: at('b') });
@@ -215,7 +215,7 @@ describe('the watch cache', () => {
       put('a', '1');
       const { cache, changes, until } = await start();
       const late = await fake.kube.mergePatch({ resource: configmaps, ...at('a') }, { data: { v: '2' } });
-      fake.state.vanish(configmaps, at('a'));
+      fake.state.forceRemove(configmaps, at('a'));
       await until(() => changes.at(-1)?.startsWith('-a') === true);
       cache.observe(late);
       assert.equal(cache.get('default', 'a'), undefined);
@@ -249,17 +249,17 @@ describe('the watch cache', () => {
     test('resumes from the last version after a normal close, without relisting and at most once per second', async () => {
       const { fake, put, start } = await begin();
       put('a', '1');
-      const { clock, changes, told, until } = await start();
+      const { clock, changes, waitFor, until } = await start();
       put('b', '1');
       await until(() => changes.length === 2);
       const version = fake.state.version;
       for (let n = 1; n <= 10; n++) {
         fake.inject.endWatches();
-        await told('ended', n);
+        await waitFor('ended', n);
         await clock.advance(999);
         assert.equal(watches(fake).length, n, 'the next watch starts only after a second');
         await clock.advance(1);
-        await told('connected', n + 1);
+        await waitFor('connected', n + 1);
       }
       assert.equal(lists(fake).length, 1);
       assert.equal(watches(fake).at(-1)?.query.get('resourceVersion'), String(version));
@@ -284,11 +284,11 @@ describe('the watch cache', () => {
 
     test('resumes from the last version about a second after a reset', async () => {
       const { fake, put, start } = await begin();
-      const { clock, incidents, changes, told, until } = await start();
+      const { clock, incidents, changes, waitFor, until } = await start();
       put('a', '1');
       await until(() => changes.length === 1);
       fake.inject.resetWatches();
-      await told('failed');
+      await waitFor('failed');
       put('b', '1');
       await clock.advance(1000);
       await until(() => changes.length === 2);
@@ -298,10 +298,10 @@ describe('the watch cache', () => {
 
     test('replaces a stalled stream, which raises no error by itself', async () => {
       const { fake, put, start } = await begin({ timings: { idleMs: 50 } });
-      const { clock, incidents, changes, told, until } = await start();
+      const { clock, incidents, changes, waitFor, until } = await start();
       fake.inject.freezeWatches();
       put('a', '1');
-      await told('failed');
+      await waitFor('failed');
       await clock.advance(1000);
       await until(() => changes.length === 1);
       assert.equal(reasons(incidents)[0], 'Timeout');
@@ -313,16 +313,16 @@ describe('the watch cache', () => {
         const { fake, put, start } = await begin();
         put('a', '1');
         put('b', '1');
-        const { clock, changes, incidents, told, until } = await start();
+        const { clock, changes, incidents, waitFor, until } = await start();
         if (how === 'in the stream') {
           fake.inject.hold();
-          fake.state.vanish(configmaps, at('b'));
+          fake.state.forceRemove(configmaps, at('b'));
           fake.inject.expireWatches();
         } else {
           fake.inject.fault({ verb: 'watch', status: 410, reason: 'Expired' });
           fake.inject.endWatches();
-          await told('ended');
-          fake.state.vanish(configmaps, at('b'));
+          await waitFor('ended');
+          fake.state.forceRemove(configmaps, at('b'));
           await clock.advance(1000);
         }
         await until(() => changes.at(-1) === '-b1');
@@ -334,10 +334,10 @@ describe('the watch cache', () => {
 
     test('backs off if the server responds to every watch with 410', async () => {
       const { fake, start } = await begin();
-      const { clock, told } = await start();
+      const { clock, waitFor } = await start();
       fake.inject.fault({ verb: 'watch', status: 410, reason: 'Expired', times: 1000 });
       fake.inject.endWatches();
-      await told('ended');
+      await waitFor('ended');
       // One timer for the relist and one for the watch loop. No call is in flight while both are armed.
       while (clock.elapsed() < 120_000) {
         await clock.advance(clock.nextIn() ?? 0);
@@ -363,24 +363,24 @@ describe('the watch cache', () => {
 
     test('honours the Retry-After of an overloaded server', async () => {
       const { fake, start } = await begin();
-      const { clock, told } = await start();
+      const { clock, waitFor } = await start();
       fake.inject.fault({ verb: 'watch', status: 429, retryAfterSeconds: 30 });
       fake.inject.endWatches();
-      await told('ended');
+      await waitFor('ended');
       await clock.advance(1000);
-      await told('failed');
+      await waitFor('failed');
       await clock.advance(29_000);
       assert.equal(watches(fake).length, 2);
       await clock.advance(1000);
-      await told('connected', 2);
+      await waitFor('connected', 2);
     });
 
     test('backs off after each failed connection, up to a minute', async () => {
       const { fake, start } = await begin();
-      const { clock, told } = await start();
+      const { clock, waitFor } = await start();
       const fault = fake.inject.fault({ verb: 'watch', status: 503, times: 1000 });
       fake.inject.endWatches();
-      await told('ended');
+      await waitFor('ended');
       const before = clock.elapsed();
       while (clock.elapsed() < before + 300_000) {
         await clock.advance(clock.nextIn() ?? 0);
@@ -396,10 +396,10 @@ describe('the watch cache', () => {
       const fake = await startFakeKube();
       open.push(() => fake.close());
       fake.inject.fault({ verb: 'list', status: 404, times: 3 });
-      const { cache, clock, told } = watching(fake.kube);
+      const { cache, clock, waitFor } = watching(fake.kube);
       open.push(() => cache.stop());
       for (let n = 1; n <= 3; n++) {
-        await told('failed', n);
+        await waitFor('failed', n);
         await clock.armed(2);
         assert.equal(cache.hasSynced(), false);
         await clock.advance(clock.nextIn() ?? 0);
@@ -413,10 +413,10 @@ describe('the watch cache', () => {
       const { fake, put, start } = await begin({ timings: { relistMs: 600_000 } });
       put('stays', '1');
       put('goes', '1');
-      const { cache, clock, incidents, changes, told, until } = await start();
+      const { cache, clock, incidents, changes, waitFor, until } = await start();
       fake.inject.freezeWatches();
       put('stays', '2');
-      fake.state.vanish(configmaps, at('goes'));
+      fake.state.forceRemove(configmaps, at('goes'));
       await clock.advance(600_000);
       await until(() => changes.length === 4);
       assert.deepEqual(changes, ['+goes1', '+stays1', '~stays2', '-goes1']);
@@ -424,24 +424,24 @@ describe('the watch cache', () => {
       // The bookmark means that the watch has sent all changes up to here.
       const bookmark = { type: 'BOOKMARK', object: { metadata: { resourceVersion: String(fake.state.version) } } };
       fake.inject.garble(JSON.stringify(bookmark));
-      await told('missed');
+      await waitFor('missed');
       assert.deepEqual(
         incidents.flatMap((incident) => (incident.what === 'missed' ? [incident.count] : [])),
         [2],
       );
-      await told('connected', 2);
+      await waitFor('connected', 2);
     });
 
     test('does not report a change as missed if the watch merely lags behind the relist', async () => {
       const { fake, put, start } = await begin();
       put('goes', '1');
-      const { clock, incidents, changes, told, until } = await start();
+      const { clock, incidents, changes, waitFor, until } = await start();
       fake.inject.hold();
       put('a', '1');
       put('a', '2');
-      fake.state.vanish(configmaps, at('goes'));
+      fake.state.forceRemove(configmaps, at('goes'));
       await clock.advance(600_000);
-      await told('listed', 2);
+      await waitFor('listed', 2);
       fake.inject.release();
       fake.inject.bookmark();
       put('last', '');
@@ -483,15 +483,15 @@ describe('the watch cache', () => {
 
     test('tracks the time since the last data from the server and since its own loop was last active', async () => {
       const { fake, start } = await begin();
-      const { cache, clock, told } = await start();
-      await told('connected');
+      const { cache, clock, waitFor } = await start();
+      await waitFor('connected');
       await clock.advance(90_000);
       assert.equal(cache.silentMs(), 90_000);
       fake.inject.bookmark();
       while (cache.silentMs() !== 0) await fake.kube.list(configmaps);
       fake.inject.fault({ status: 503, times: 1000 });
       fake.inject.resetWatches();
-      await told('failed');
+      await waitFor('failed');
       while (clock.elapsed() < 400_000) {
         await clock.advance(clock.nextIn() ?? 0);
         await clock.armed(2);

@@ -6,8 +6,16 @@ import type { Clock } from '../../ports/clock.ts';
 import type { KubeObject, Resource, Stored } from '../../ports/kube.ts';
 import { systemClock } from '../system-clock.ts';
 import { labelSelector } from './label-selector.ts';
-import { type ChangeListener, createObjectStore, versionOf } from './object-store.ts';
-import { follow, relist, slim, type Watch, type Watched, type WatchIncident, type WatchTimings } from './watch-loop.ts';
+import { type ChangeListener, createObjectStore, resourceVersionOf } from './object-store.ts';
+import {
+  listAndWatch,
+  relist,
+  trimObject,
+  type Watch,
+  type Watched,
+  type WatchIncident,
+  type WatchTimings,
+} from './watch-loop.ts';
 
 const TIMINGS: WatchTimings = { gapMs: 1000, idleMs: 150_000, lifeSeconds: [240, 480], relistMs: 600_000 };
 
@@ -68,13 +76,13 @@ export const startWatchCache = <T extends KubeObject>(options: WatchCacheOptions
     first,
     synced: false,
     lastByte: clock.elapsed(),
-    lastAct: clock.elapsed(),
+    lastActivity: clock.elapsed(),
     from: undefined,
     failures: 0,
     connection: undefined,
     unconfirmed: undefined,
   };
-  const running = Promise.all([follow(watch), relist(watch)]);
+  const running = Promise.all([listAndWatch(watch), relist(watch)]);
 
   return {
     resource,
@@ -87,15 +95,15 @@ export const startWatchCache = <T extends KubeObject>(options: WatchCacheOptions
     observe: (object) => {
       if (namespace !== undefined && object.metadata.namespace !== namespace) return;
       // Trim a copy, because the caller still uses the object.
-      const own = slim(
+      const own = trimObject(
         options,
         options.trim === undefined ? { ...object, metadata: { ...object.metadata } } : structuredClone(object),
       );
       if (matches(object.metadata.labels)) store.put(own);
-      else store.drop(own, versionOf(own));
+      else store.drop(own, resourceVersionOf(own));
     },
     silentMs: () => clock.elapsed() - watch.lastByte,
-    stuckMs: () => clock.elapsed() - watch.lastAct,
+    stuckMs: () => clock.elapsed() - watch.lastActivity,
     stop: async () => {
       stopping.abort();
       await running;

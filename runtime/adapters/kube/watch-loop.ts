@@ -2,7 +2,7 @@
  * Keeps a store in sync with the API server. One loop lists and watches, and another relists periodically to verify the
  * watch.
  */
-import { type Clock, pause } from '../../ports/clock.ts';
+import { type Clock, sleep } from '../../ports/clock.ts';
 import {
   type Kube,
   KubeError,
@@ -13,7 +13,7 @@ import {
   type WatchOptions,
 } from '../../ports/kube.ts';
 import { backOffMs } from './back-off.ts';
-import { type ObjectStore, versionOf } from './object-store.ts';
+import { type ObjectStore, resourceVersionOf } from './object-store.ts';
 
 /** Selects the objects to watch. */
 export type Watched<T extends KubeObject> = {
@@ -41,7 +41,7 @@ export type WatchIncident =
    * The stream or a list failed. The error's reason gives the cause, such as Gone, Timeout (idle), Malformed or
    * Unavailable.
    */
-  | { what: 'failed'; resource: string; fault: KubeError }
+  | { what: 'failed'; resource: string; error: KubeError }
   /**
    * A periodic relist found changes that the watch did not report, which indicates a bug in the API server or a proxy.
    */
@@ -73,7 +73,7 @@ export type Watch<T extends KubeObject> = {
   readonly first: PromiseWithResolvers<void>;
   synced: boolean;
   lastByte: number;
-  lastAct: number;
+  lastActivity: number;
   /** The resource version to resume from, or undefined if a full list is needed first. */
   from: string | undefined;
   /** Failures since the last event. */
@@ -84,12 +84,12 @@ export type Watch<T extends KubeObject> = {
   unconfirmed: { readonly until: bigint; readonly changes: Map<string, bigint> } | undefined;
 };
 
-const heard = <T extends KubeObject>(watch: Watch<T>): void => {
+const recordData = <T extends KubeObject>(watch: Watch<T>): void => {
   watch.lastByte = watch.clock.elapsed();
-  watch.lastAct = watch.lastByte;
+  watch.lastActivity = watch.lastByte;
 };
 
-export const slim = <T extends KubeObject>({ trim }: Watched<T>, object: Stored<T>): Stored<T> => {
+export const trimObject = <T extends KubeObject>({ trim }: Watched<T>, object: Stored<T>): Stored<T> => {
   // managedFields are a third of a Pod's size, and the controller does not read them.
   delete object.metadata.managedFields;
   trim?.(object);
@@ -101,7 +101,7 @@ const listAll = async <T extends KubeObject>(
   resourceVersion?: string,
 ): Promise<{ items: Stored<T>[]; resourceVersion: string }> => {
   const { options, report } = watch;
-  watch.lastAct = watch.clock.elapsed();
+  watch.lastActivity = watch.clock.elapsed();
   const listed = await options.kube.list(options.resource, {
     namespace: options.namespace,
     labelSelector: options.labelSelector,
@@ -111,9 +111,9 @@ const listAll = async <T extends KubeObject>(
     deadlineMs: 30_000,
     signal: watch.stopping,
   });
-  heard(watch);
+  recordData(watch);
   report({ what: 'listed', resource: options.resource.plural, count: listed.items.length });
-  return { ...listed, items: listed.items.map((item) => slim(options, item)) };
+  return { ...listed, items: listed.items.map((item) => trimObject(options, item)) };
 };
 
 /** Verifies that the watch has reported all changes up to version `reached`. */
@@ -128,14 +128,14 @@ const audit = <T extends KubeObject>(watch: Watch<T>, reached: bigint): void => 
 };
 
 /** Handles one event and returns the version from which the watch can resume. */
-const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): string => {
+const handleEvent = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): string => {
   if (event.type === 'BOOKMARK') {
     audit(watch, BigInt(event.resourceVersion));
     return event.resourceVersion;
   }
   const { object } = event;
   const { uid, resourceVersion } = object.metadata;
-  const version = versionOf(object);
+  const version = resourceVersionOf(object);
   // The watch has passed the preceding version, but passes this one only once its event has been handled.
   audit(watch, version - 1n);
   const changes = watch.unconfirmed?.changes;
@@ -147,7 +147,7 @@ const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): stri
   } else {
     const expected = changes?.get(uid);
     if (expected !== undefined && version >= expected) changes?.delete(uid);
-    watch.store.put(slim(watch.options, object));
+    watch.store.put(trimObject(watch.options, object));
   }
   audit(watch, version);
   return resourceVersion;
@@ -156,12 +156,12 @@ const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): stri
 /** Consumes one watch stream until it ends. */
 const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Promise<void> => {
   const { options, timings, report, stopping } = watch;
-  const [least, most] = timings.lifeSeconds;
+  const [minSeconds, maxSeconds] = timings.lifeSeconds;
   const current = new AbortController();
   watch.connection = current;
   const stop = (): void => current.abort(stopping.reason);
   stopping.addEventListener('abort', stop, { once: true });
-  let answered = false;
+  let connected = false;
   try {
     const events = options.kube.watch(options.resource, {
       namespace: options.namespace,
@@ -169,18 +169,18 @@ const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Prom
       fieldSelector: options.fieldSelector,
       sharesConnection: options.sharesConnection,
       resourceVersion: from,
-      timeoutSeconds: Math.round(least + (most - least) * watch.random()),
+      timeoutSeconds: Math.round(minSeconds + (maxSeconds - minSeconds) * watch.random()),
       idleTimeoutMs: timings.idleMs,
       signal: current.signal,
       onBytes: () => {
-        heard(watch);
-        if (answered) return;
-        answered = true;
+        recordData(watch);
+        if (connected) return;
+        connected = true;
         report({ what: 'connected', resource: options.resource.plural });
       },
     });
     for await (const event of events) {
-      watch.from = take(watch, event);
+      watch.from = handleEvent(watch, event);
       watch.failures = 0;
     }
   } finally {
@@ -190,21 +190,21 @@ const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Prom
 };
 
 /** Records a failed stream or list, and returns the retry delay in milliseconds. */
-const afterFailure = <T extends KubeObject>(watch: Watch<T>, error: unknown): number => {
+const handleFailure = <T extends KubeObject>(watch: Watch<T>, error: unknown): number => {
   const { plural } = watch.options.resource;
   const fault = KubeError.from(error, `watch ${plural}`);
-  watch.report({ what: 'failed', resource: plural, fault });
+  watch.report({ what: 'failed', resource: plural, error: fault });
   // These require a relist: the version was compacted (Gone), a line was lost (Malformed), or `audit` aborted the
   // stream after a missed change (Cancelled).
   if (['Gone', 'Malformed', 'Cancelled'].includes(fault.reason)) watch.from = undefined;
   watch.failures += 1;
   // These failures are routine, so reconnect immediately after the first and back off only when they repeat.
-  const atOnce = watch.failures === 1 && ['Gone', 'Malformed', 'Timeout', 'Cancelled'].includes(fault.reason);
-  return atOnce ? 0 : Math.max(fault.retryAfterMs ?? 0, backOffMs(watch.failures, watch.random));
+  const retryImmediately = watch.failures === 1 && ['Gone', 'Malformed', 'Timeout', 'Cancelled'].includes(fault.reason);
+  return retryImmediately ? 0 : Math.max(fault.retryAfterMs ?? 0, backOffMs(watch.failures, watch.random));
 };
 
 /** Lists all objects and then watches for changes until the cache is stopped. */
-export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
+export const listAndWatch = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
   const { clock, timings, stopping, first } = watch;
   const { plural } = watch.options.resource;
   let connectedAt = Number.NEGATIVE_INFINITY;
@@ -216,20 +216,20 @@ export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
         // version.
         const { items, resourceVersion } = await listAll(watch, watch.synced ? undefined : '0');
         watch.unconfirmed = undefined;
-        watch.store.absorb(items, BigInt(resourceVersion));
+        watch.store.replace(items, BigInt(resourceVersion));
         watch.from = resourceVersion;
         watch.synced = true;
         first.resolve();
       }
-      await pause(clock, connectedAt + timings.gapMs - clock.elapsed(), stopping);
+      await sleep(clock, connectedAt + timings.gapMs - clock.elapsed(), stopping);
       if (stopping.aborted) break;
       connectedAt = clock.elapsed();
-      watch.lastAct = connectedAt;
+      watch.lastActivity = connectedAt;
       await stream(watch, watch.from);
       watch.report({ what: 'ended', resource: plural });
     } catch (error) {
       if (stopping.aborted) break;
-      await pause(clock, afterFailure(watch, error), stopping);
+      await sleep(clock, handleFailure(watch, error), stopping);
     }
   }
   if (!watch.synced) {
@@ -241,13 +241,13 @@ export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
 export const relist = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
   const { clock, timings, stopping, report } = watch;
   for (;;) {
-    await pause(clock, timings.relistMs * (0.9 + 0.2 * watch.random()), stopping);
+    await sleep(clock, timings.relistMs * (0.9 + 0.2 * watch.random()), stopping);
     if (stopping.aborted) return;
     if (!watch.synced) continue;
     try {
       const { items, resourceVersion } = await listAll(watch);
       // No event may be handled between these two statements, or the watch would appear to have missed that change.
-      const changes = watch.store.absorb(items, BigInt(resourceVersion));
+      const changes = watch.store.replace(items, BigInt(resourceVersion));
       // Without a running stream the watch could not have reported the changes yet. The next stream resumes where the
       // last one ended.
       watch.unconfirmed =
@@ -255,7 +255,7 @@ export const relist = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
     } catch (error) {
       if (stopping.aborted) return;
       const { plural } = watch.options.resource;
-      report({ what: 'failed', resource: plural, fault: KubeError.from(error, `list ${plural}`) });
+      report({ what: 'failed', resource: plural, error: KubeError.from(error, `list ${plural}`) });
     }
   }
 };

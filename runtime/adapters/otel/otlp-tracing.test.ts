@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { type OtlpReceiver, picture, startOtlpReceiver } from '../../../test/otlp/receiver.ts';
+import { formatTrace, type OtlpReceiver, startOtlpReceiver } from '../../../test/otlp/receiver.ts';
 import type { OtlpSettings } from './otlp-tracing.ts';
-import { tracingFromEnv, tracingWanted } from './tracing-from-env.ts';
+import { isTracingEnabled, tracingFromEnv } from './tracing-from-env.ts';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const spanId = '00f067aa0ba902b7';
@@ -10,26 +10,26 @@ const spanId = '00f067aa0ba902b7';
 describe('tracing', () => {
   const endpoint = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318' };
   it('is enabled by an endpoint for all signals or for traces', () => {
-    assert.equal(tracingWanted({}), false);
-    assert.equal(tracingWanted({ OTEL_EXPORTER_OTLP_ENDPOINT: ' ' }), false);
-    assert.equal(tracingWanted(endpoint), true);
-    assert.equal(tracingWanted({ OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector:4318/v1/traces' }), true);
+    assert.equal(isTracingEnabled({}), false);
+    assert.equal(isTracingEnabled({ OTEL_EXPORTER_OTLP_ENDPOINT: ' ' }), false);
+    assert.equal(isTracingEnabled(endpoint), true);
+    assert.equal(isTracingEnabled({ OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector:4318/v1/traces' }), true);
   });
   it('is disabled by either of the two OpenTelemetry switches', () => {
-    assert.equal(tracingWanted({ ...endpoint, OTEL_SDK_DISABLED: 'true' }), false);
-    assert.equal(tracingWanted({ ...endpoint, OTEL_TRACES_EXPORTER: 'none' }), false);
-    assert.equal(tracingWanted({ ...endpoint, OTEL_TRACES_EXPORTER: 'otlp' }), true);
+    assert.equal(isTracingEnabled({ ...endpoint, OTEL_SDK_DISABLED: 'true' }), false);
+    assert.equal(isTracingEnabled({ ...endpoint, OTEL_TRACES_EXPORTER: 'none' }), false);
+    assert.equal(isTracingEnabled({ ...endpoint, OTEL_TRACES_EXPORTER: 'otlp' }), true);
   });
 });
 
 describe('traces over OTLP', () => {
   let receiver: OtlpReceiver;
   const before = { ...process.env };
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const settings: OtlpSettings = {
     version: '1.2.3',
     resource: { 'service.name': 'etcd-operator-runtime', 'service.instance.id': 'pod-a' },
-    onTrouble: (message: string) => void troubles.push(message),
+    onError: (message: string) => void errors.push(message),
   };
   const start = async (env: Record<string, string> = {}) => {
     Object.assign(process.env, { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url, ...env });
@@ -47,7 +47,7 @@ describe('traces over OTLP', () => {
   const at = 1_900_000_000_000.25;
 
   beforeEach(async () => {
-    troubles.length = 0;
+    errors.length = 0;
     receiver = await startOtlpReceiver();
   });
   afterEach(async () => {
@@ -65,7 +65,7 @@ describe('traces over OTLP', () => {
     ]);
     trace.end(at + 50, { outcome: 'joined' });
     await tracing.close();
-    assert.equal(picture(receiver.spans), 'AddMember\n  Promote\n    rpc');
+    assert.equal(formatTrace(receiver.spans), 'AddMember\n  Promote\n    rpc');
     const [first, step, call] = ['AddMember', 'Promote', 'rpc'].map((name) =>
       receiver.spans.find((span) => span.name === name),
     );
@@ -99,7 +99,7 @@ describe('traces over OTLP', () => {
     trace.add({ name: 'Promote', kind: 'internal', startMs: at + 5, endMs: at + 6, attributes: {} }, []);
     trace.end(at + 10, {});
     await second.close();
-    assert.equal(picture(receiver.spans), 'AddMember\n  BeginOperation\n  Promote');
+    assert.equal(formatTrace(receiver.spans), 'AddMember\n  BeginOperation\n  Promote');
     assert.equal(new Set(receiver.spans.map((span) => span.traceId)).size, 1);
     assert.equal(receiver.spans.length, 3, 'the root span was exported once');
   });
@@ -136,18 +136,18 @@ describe('traces over OTLP', () => {
   });
 
   it('log one line without headers if the receiver rejects them, and block no work', async () => {
-    receiver.answer(401);
+    receiver.respondWith(401);
     const tracing = await start({ OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20sesame' });
     tracing.open(root(at)).end(at + 1, {});
     await tracing.close();
-    assert.equal(troubles.length, 1, troubles.join('\n'));
-    assert.match(troubles[0] ?? '', /401|Unauthorized/);
-    assert.doesNotMatch(troubles.join(), /sesame/);
+    assert.equal(errors.length, 1, errors.join('\n'));
+    assert.match(errors[0] ?? '', /401|Unauthorized/);
+    assert.doesNotMatch(errors.join(), /sesame/);
   });
 
   it('are exported over HTTP even if gRPC is configured, with a message that names the right port', async () => {
     const tracing = await start({ OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' });
     await tracing.close();
-    assert.match(troubles.join(), /http\/protobuf, not as grpc/);
+    assert.match(errors.join(), /http\/protobuf, not as grpc/);
   });
 });

@@ -27,7 +27,7 @@ export type OtlpSettings = {
   readonly resource: Readonly<Record<string, string>>;
   readonly version: string;
   /** Called with a one-line message when traces cannot be exported. Consecutive duplicates are suppressed. */
-  readonly onTrouble: (message: string) => void;
+  readonly onError: (message: string) => void;
 };
 
 const CLOSE_MS = 3_000;
@@ -45,7 +45,7 @@ const spanContext = ({ traceId, spanId, sampled }: TraceContext): SpanContext =>
   isRemote: true,
 });
 
-const failed = (span: Span, error: string | undefined): void => {
+const markFailed = (span: Span, error: string | undefined): void => {
   if (error === undefined) return;
   span.setAttribute('error.type', error);
   span.setStatus({ code: SpanStatusCode.ERROR });
@@ -55,13 +55,13 @@ const failed = (span: Span, error: string | undefined): void => {
  * The SDK has no setting for trusting an intermediate CA without its root, and once it is given agent options it
  * ignores the certificate environment variables.
  */
-const agentOptions = (trouble: (message: string) => void): AgentOptions => {
+const agentOptions = (reportError: (message: string) => void): AgentOptions => {
   const file = (name: string): Buffer | undefined => {
     const path = process.env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || process.env[`OTEL_EXPORTER_OTLP_${name}`];
     try {
       return path ? readFileSync(path) : undefined;
     } catch (error) {
-      trouble(`cannot read the file for OTEL_EXPORTER_OTLP_${name}: ${String(error)}`);
+      reportError(`cannot read the file for OTEL_EXPORTER_OTLP_${name}: ${String(error)}`);
       return undefined;
     }
   };
@@ -74,14 +74,14 @@ const agentOptions = (trouble: (message: string) => void): AgentOptions => {
   };
 };
 
-export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tracing => {
-  let lastTrouble = '';
-  const trouble = (message: string): void => {
+export const otlpTracing = ({ resource, version, onError }: OtlpSettings): Tracing => {
+  let lastError = '';
+  const reportError = (message: string): void => {
     // Keep only the first line: exporter errors include the full response and sometimes headers with secrets.
-    const words = message.split('\n')[0]?.slice(0, 300) ?? '';
-    if (words === lastTrouble) return;
-    lastTrouble = words;
-    onTrouble(words);
+    const firstLine = message.split('\n')[0]?.slice(0, 300) ?? '';
+    if (firstLine === lastError) return;
+    lastError = firstLine;
+    onError(firstLine);
   };
   const readable = (text: unknown): string => {
     if (typeof text !== 'string' || !text.startsWith('{')) return String(text);
@@ -92,25 +92,25 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
       return text;
     }
   };
-  const reportTrouble = (text: unknown): void => trouble(readable(text));
+  const logDiagnostic = (text: unknown): void => reportError(readable(text));
   const ignore = (): void => {};
   diag.setLogger(
-    { error: reportTrouble, warn: reportTrouble, info: ignore, debug: ignore, verbose: ignore },
+    { error: logDiagnostic, warn: logDiagnostic, info: ignore, debug: ignore, verbose: ignore },
     { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
   );
 
   const random = new RandomIdGenerator();
   /** The IDs to assign to the next span. */
-  let wanted: { readonly traceId: string; readonly spanId: string } | undefined;
+  let nextIds: { readonly traceId: string; readonly spanId: string } | undefined;
   const provider = new NodeTracerProvider({
     resource: defaultResource()
       .merge(resourceFromAttributes({ 'service.version': version, ...resource }))
       .merge(detectResources({ detectors: [envDetector] })),
     idGenerator: {
-      generateTraceId: () => wanted?.traceId ?? random.generateTraceId(),
-      generateSpanId: () => wanted?.spanId ?? random.generateSpanId(),
+      generateTraceId: () => nextIds?.traceId ?? random.generateTraceId(),
+      generateSpanId: () => nextIds?.spanId ?? random.generateSpanId(),
     },
-    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ httpAgentOptions: agentOptions(trouble) }))],
+    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ httpAgentOptions: agentOptions(reportError) }))],
   });
   const tracer = provider.getTracer('etcd-operator-runtime', version);
 
@@ -124,14 +124,14 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
       },
       traceApi.setSpan(ROOT_CONTEXT, under),
     );
-    failed(span, error);
+    markFailed(span, error);
     span.end(time(Math.max(startMs, endMs)));
     return span;
   };
 
   return {
     open: ({ traceId, spanId, name, startMs, attributes, parent }) => {
-      wanted = { traceId, spanId };
+      nextIds = { traceId, spanId };
       let root: Span;
       try {
         root = tracer.startSpan(
@@ -140,7 +140,7 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
           parent === undefined ? ROOT_CONTEXT : traceApi.setSpanContext(ROOT_CONTEXT, spanContext(parent)),
         );
       } finally {
-        wanted = undefined;
+        nextIds = undefined;
       }
       return {
         traceId: root.spanContext().traceId,
@@ -150,7 +150,7 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
         },
         end: (endMs, more, error) => {
           root.setAttributes(more as Attributes);
-          failed(root, error);
+          markFailed(root, error);
           root.end(time(Math.max(startMs, endMs)));
         },
       };
@@ -161,7 +161,7 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
       try {
         await Promise.race([provider.shutdown(), late.promise]);
       } catch (error) {
-        trouble(error instanceof Error ? error.message : String(error));
+        reportError(error instanceof Error ? error.message : String(error));
       } finally {
         clearTimeout(timer);
         diag.disable();

@@ -10,20 +10,20 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const ENDPOINTS = ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'OTEL_EXPORTER_OTLP_ENDPOINT'] as const;
 const PROTOCOLS = ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'] as const;
 
-const set = (env: Environment, names: readonly string[]): string | undefined =>
+const firstSet = (env: Environment, names: readonly string[]): string | undefined =>
   names.map((name) => env[name]?.trim()).find((value) => value !== undefined && value !== '');
 
-export const tracingWanted = (env: Environment): boolean =>
-  set(env, ENDPOINTS) !== undefined &&
-  set(env, ['OTEL_SDK_DISABLED'])?.toLowerCase() !== 'true' &&
-  set(env, ['OTEL_TRACES_EXPORTER'])?.toLowerCase() !== 'none';
+export const isTracingEnabled = (env: Environment): boolean =>
+  firstSet(env, ENDPOINTS) !== undefined &&
+  firstSet(env, ['OTEL_SDK_DISABLED'])?.toLowerCase() !== 'true' &&
+  firstSet(env, ['OTEL_TRACES_EXPORTER'])?.toLowerCase() !== 'none';
 
 /** Returns undefined if tracing is not configured. */
 export const tracingFromEnv = async (env: Environment, settings: OtlpSettings): Promise<Tracing | undefined> => {
-  if (!tracingWanted(env)) return undefined;
-  const protocol = set(env, PROTOCOLS) ?? 'http/protobuf';
+  if (!isTracingEnabled(env)) return undefined;
+  const protocol = firstSet(env, PROTOCOLS) ?? 'http/protobuf';
   if (protocol !== 'http/protobuf') {
-    settings.onTrouble(
+    settings.onError(
       `the operator exports traces only as http/protobuf, not as ${protocol}: use the receiver's HTTP endpoint (port 4318)`,
     );
   }

@@ -4,25 +4,25 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { present } from '../../../api/present.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
-import { ask, type Bucket, faultAt } from './bucket.ts';
+import { type Bucket, runRequest, toBucketError } from './bucket.ts';
 
 /** Delay before resuming an interrupted transfer. It doubles after each attempt that makes no progress. */
-const READ_AGAIN_MS = 250;
+const RESUME_DELAY_MS = 250;
 const MAX_PAUSE_MS = 10_000;
 
-async function* bodyOf(
+async function* readBody(
   bucket: Bucket,
   body: Readable | undefined,
-  doing: string,
+  action: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  if (body === undefined) throw new StoreError('Refused', doing, 'the response has no body');
+  if (body === undefined) throw new StoreError('Refused', action, 'the response has no body');
   const stop = (): void => void body.destroy(signal?.reason as Error | undefined);
   signal?.addEventListener('abort', stop, { once: true });
   try {
     yield* body as AsyncIterable<Uint8Array>;
   } catch (error) {
-    throw faultAt(bucket, error, doing);
+    throw toBucketError(bucket, error, action);
   } finally {
     signal?.removeEventListener('abort', stop);
     body.destroy();
@@ -35,11 +35,11 @@ export async function* readObject(
   key: string,
   call?: StoreCall,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const doing = `read ${key}`;
+  const action = `read ${key}`;
   let received = 0n;
-  let whole: { readonly size: bigint | undefined; readonly tag: string | undefined } | undefined;
-  for (let vain = 0; ; ) {
-    const { tag } = whole ?? {};
+  let objectInfo: { readonly size: bigint | undefined; readonly tag: string | undefined } | undefined;
+  for (let stalledAttempts = 0; ; ) {
+    const { tag } = objectInfo ?? {};
     const rest = {
       ...(received === 0n ? {} : { Range: `bytes=${received}-` }),
       ...present({ IfMatch: tag }),
@@ -47,22 +47,22 @@ export async function* readObject(
     const before = received;
     try {
       const get = new GetObjectCommand({ Bucket: bucket.name, Key: key, ...rest });
-      const answer = await ask(bucket, doing, (http) => bucket.client.send(get, http), call);
-      const size = answer.ContentLength === undefined ? undefined : BigInt(answer.ContentLength);
-      whole ??= { size, tag: answer.ETag };
-      for await (const bytes of bodyOf(bucket, answer.Body as Readable | undefined, doing, call?.signal)) {
+      const response = await runRequest(bucket, action, (http) => bucket.client.send(get, http), call);
+      const size = response.ContentLength === undefined ? undefined : BigInt(response.ContentLength);
+      objectInfo ??= { size, tag: response.ETag };
+      for await (const bytes of readBody(bucket, response.Body as Readable | undefined, action, call?.signal)) {
         received += BigInt(bytes.length);
         yield bytes;
       }
-      if (whole.size === undefined || received === whole.size) return;
-      throw new StoreError('Unavailable', doing, `received only ${received} of ${whole.size} bytes`);
+      if (objectInfo.size === undefined || received === objectInfo.size) return;
+      throw new StoreError('Unavailable', action, `received only ${received} of ${objectInfo.size} bytes`);
     } catch (error) {
       // Failures before the first byte have already been retried by the SDK.
-      const cut = error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason);
-      if (!cut || received === 0n || whole?.tag === undefined) throw error;
-      vain = received > before ? 0 : vain + 1;
-      if (vain >= bucket.maxAttempts) throw error;
-      await pause(Math.min(READ_AGAIN_MS * 2 ** vain, MAX_PAUSE_MS), undefined, { ...call });
+      const isInterrupted = error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason);
+      if (!isInterrupted || received === 0n || objectInfo?.tag === undefined) throw error;
+      stalledAttempts = received > before ? 0 : stalledAttempts + 1;
+      if (stalledAttempts >= bucket.maxAttempts) throw error;
+      await pause(Math.min(RESUME_DELAY_MS * 2 ** stalledAttempts, MAX_PAUSE_MS), undefined, { ...call });
     }
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { present } from '../../../api/present.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
-import { ask, type Bucket } from './bucket.ts';
+import { type Bucket, runRequest } from './bucket.ts';
 import { readObject } from './read-object.ts';
 import { storeObject } from './upload.ts';
 
@@ -34,12 +34,12 @@ const OWNER = 'etcd-snapshot-uid';
 /** With the SDK's backoff these attempts span about ten seconds, enough for a server to restart. */
 const ATTEMPTS = 8;
 /** Socket idle timeout. */
-const SILENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 /** Some servers assemble all parts of a large object before responding, and a shorter timeout would waste that work. */
-const COMPLETE_SILENCE_MS = 600_000;
+const COMPLETE_IDLE_TIMEOUT_MS = 600_000;
 const COMPLETE_ATTEMPTS = 3;
 /** Reasons for which a HEAD request can fail without details, because its response has no body. */
-const WORDLESS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
+const REASONS_WITHOUT_DETAILS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
 
 const requestHandler = (to: S3Destination, socketTimeout: number): NonNullable<S3ClientConfig['requestHandler']> => ({
   // The SDK has no timeout by default, and its `requestTimeout` option only logs a warning.
@@ -70,15 +70,15 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
         }),
   };
   const client = new S3Client(config);
-  const patient = new S3Client({
+  const longTimeoutClient = new S3Client({
     ...config,
     maxAttempts: Math.min(maxAttempts, COMPLETE_ATTEMPTS),
-    requestHandler: requestHandler(to, Math.max(silenceMs, COMPLETE_SILENCE_MS)),
+    requestHandler: requestHandler(to, Math.max(silenceMs, COMPLETE_IDLE_TIMEOUT_MS)),
   });
   return {
     name: to.bucket,
     client,
-    patient,
+    longTimeoutClient,
     maxAttempts,
     encryption:
       to.encryption === undefined
@@ -91,7 +91,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
 export const createS3Store = (
   to: S3Destination,
   {
-    silenceMs = SILENCE_MS,
+    silenceMs = IDLE_TIMEOUT_MS,
     maxAttempts = ATTEMPTS,
   }: { readonly silenceMs?: number; readonly maxAttempts?: number } = {},
 ): SnapshotStore => {
@@ -100,7 +100,7 @@ export const createS3Store = (
 
   const find: SnapshotStore['find'] = async (key, call) => {
     try {
-      const head = await ask(
+      const head = await runRequest(
         bucket,
         `look up ${key}`,
         (http) => client.send(new HeadObjectCommand({ Bucket, Key: key }), http),
@@ -122,11 +122,15 @@ export const createS3Store = (
    * HEAD returns a bare 400 for a wrong region or an expired token, so repeat the request as a GET to get the reason.
    */
   const withReason = async (error: unknown, key: string, call: StoreCall | undefined): Promise<unknown> => {
-    if (!(error instanceof StoreError) || !WORDLESS.includes(error.reason)) return error;
+    if (!(error instanceof StoreError) || !REASONS_WITHOUT_DETAILS.includes(error.reason)) return error;
     try {
       for await (const _ of readObject(bucket, key, call)) break;
-    } catch (said) {
-      if (said instanceof StoreError && [...WORDLESS, 'ClockSkew', 'BucketMissing'].includes(said.reason)) return said;
+    } catch (detailed) {
+      if (
+        detailed instanceof StoreError &&
+        [...REASONS_WITHOUT_DETAILS, 'ClockSkew', 'BucketMissing'].includes(detailed.reason)
+      )
+        return detailed;
     }
     return error;
   };
@@ -145,7 +149,7 @@ export const createS3Store = (
     async *list(prefix, call) {
       let token: string | undefined;
       do {
-        const page = await ask(
+        const page = await runRequest(
           bucket,
           `list ${prefix}`,
           (http) =>
@@ -167,7 +171,7 @@ export const createS3Store = (
       } while (token !== undefined);
     },
     remove: async (key, call) => {
-      await ask(
+      await runRequest(
         bucket,
         `delete ${key}`,
         (http) => client.send(new DeleteObjectCommand({ Bucket, Key: key }), http),
@@ -178,7 +182,7 @@ export const createS3Store = (
     },
     close: () => {
       client.destroy();
-      bucket.patient.destroy();
+      bucket.longTimeoutClient.destroy();
     },
   };
 };

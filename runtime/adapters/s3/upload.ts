@@ -10,15 +10,15 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import type { StoreCall } from '../../ports/snapshot-store.ts';
-import { inPieces } from '../in-pieces.ts';
-import { ask, type Bucket, faultAt, httpOptions } from './bucket.ts';
+import { rechunk } from '../rechunk.ts';
+import { type Bucket, httpOptions, runRequest, toBucketError } from './bucket.ts';
 
 const MIB = 1024 * 1024;
 const MIN_PART = 8 * MIB;
 /** S3 allows 10,000 parts. The margin is for a database that grows during the upload. */
 const MAX_PARTS = 9_000n;
 /** Parts uploaded concurrently. One more is filled meanwhile, so memory use is one part more than this. */
-const AT_A_TIME = 2;
+const CONCURRENT_PARTS = 2;
 /** Shorter than a Pod's termination grace period, so that cleanup can finish. */
 const CLEAN_UP_MS = 10_000;
 
@@ -33,7 +33,7 @@ export const partBytes = (expected: bigint | undefined): number => {
  * object listings. An attempt that is still running then fails, so a snapshot never has two uploads. Without permission
  * to do this the upload still works, but only bucket lifecycle rules remove such parts.
  */
-const endUploads = async (bucket: Bucket, key: string, call: StoreCall | undefined): Promise<void> => {
+const abortIncompleteUploads = async (bucket: Bucket, key: string, call: StoreCall | undefined): Promise<void> => {
   const { name, client } = bucket;
   const http = httpOptions(call);
   try {
@@ -42,7 +42,8 @@ const endUploads = async (bucket: Bucket, key: string, call: StoreCall | undefin
       if (Key === key) await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
     }
   } catch (error) {
-    if (!(error instanceof S3ServiceException)) throw faultAt(bucket, error, `abort incomplete uploads of ${key}`);
+    if (!(error instanceof S3ServiceException))
+      throw toBucketError(bucket, error, `abort incomplete uploads of ${key}`);
   }
 };
 
@@ -57,10 +58,10 @@ type Upload = {
   readonly parts: Promise<CompletedPart>[];
 };
 
-const send = <T>({ bucket, object, call }: Upload, work: Parameters<typeof ask<T>>[2]): Promise<T> =>
-  ask(bucket, `store ${object.Key}`, work, call);
+const send = <T>({ bucket, object, call }: Upload, work: Parameters<typeof runRequest<T>>[2]): Promise<T> =>
+  runRequest(bucket, `store ${object.Key}`, work, call);
 
-const begin = async (upload: Upload): Promise<string | undefined> => {
+const startMultipartUpload = async (upload: Upload): Promise<string | undefined> => {
   const { bucket, object, Metadata } = upload;
   const command = new CreateMultipartUploadCommand({ ...object, Metadata, ...bucket.encryption, ...bucket.checksum });
   return (await send(upload, (http) => bucket.client.send(command, http))).UploadId;
@@ -74,16 +75,16 @@ const sendPart = async (upload: Upload, Body: Uint8Array, PartNumber: number): P
 
 const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize: number): Promise<void> => {
   const { bucket, object, Metadata, call, parts } = upload;
-  for await (const { bytes, last } of inPieces(body, partSize, AT_A_TIME + 1)) {
+  for await (const { bytes, last } of rechunk(body, partSize, CONCURRENT_PARTS + 1)) {
     call?.signal?.throwIfAborted();
     if (last && parts.length === 0) {
       const command = new PutObjectCommand({ ...object, Metadata, ...bucket.encryption, Body: bytes });
       await send(upload, (http) => bucket.client.send(command, http));
       return;
     }
-    upload.id ??= await begin(upload);
+    upload.id ??= await startMultipartUpload(upload);
     // The next part reuses this older part's buffer, so the store must have acknowledged it first.
-    await parts.at(-AT_A_TIME);
+    await parts.at(-CONCURRENT_PARTS);
     const part = sendPart(upload, bytes, parts.length + 1);
     // Prevent an unhandled rejection until `part` is awaited above or below.
     part.catch(() => undefined);
@@ -94,7 +95,7 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize
     UploadId: upload.id,
     MultipartUpload: { Parts: await Promise.all(parts) },
   });
-  await send(upload, (http) => bucket.patient.send(command, http));
+  await send(upload, (http) => bucket.longTimeoutClient.send(command, http));
 };
 
 const cleanUp = async ({ bucket, object, id, parts }: Upload): Promise<void> => {
@@ -105,7 +106,7 @@ const cleanUp = async ({ bucket, object, id, parts }: Upload): Promise<void> => 
     await bucket.client.send(abort, { abortSignal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
   }
   // List uploads again, because the upload ID is unknown if CreateMultipartUpload was interrupted.
-  await endUploads(bucket, object.Key, { signal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
+  await abortIncompleteUploads(bucket, object.Key, { signal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
 };
 
 export const storeObject = async (
@@ -115,7 +116,7 @@ export const storeObject = async (
   { Metadata, expectedBytes }: { Metadata: Record<string, string>; expectedBytes: bigint | undefined },
   call: StoreCall | undefined,
 ): Promise<void> => {
-  await endUploads(bucket, key, call);
+  await abortIncompleteUploads(bucket, key, call);
   const object = { Bucket: bucket.name, Key: key };
   const upload: Upload = { bucket, object, Metadata, call, id: undefined, parts: [] };
   try {

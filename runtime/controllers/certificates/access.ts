@@ -2,7 +2,7 @@
  * Derives from a cluster's Secrets the certificates and passwords with which the controller connects to its members.
  */
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
+import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import {
@@ -16,11 +16,11 @@ import type { ObservedAuth } from '../../core/cluster/observed.ts';
 import { type CertificateRole, inUseOf, type ObservedCertificate } from '../../core/cluster/trust.ts';
 import type { EtcdTls } from '../../ports/etcd.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
-import type { ClusterName, Prepared } from '../context.ts';
+import type { ClusterName, QuorumConfig } from '../context.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
 import type { ReadSecret } from './observed-certificates.ts';
 
-type Kept = RootPasswords & { readonly unread?: string };
+type StoredPasswords = RootPasswords & { readonly unread?: string };
 
 /** One set of credentials for etcd. */
 type Login = { readonly by: 'password' | 'earlier' | 'certificate'; readonly password?: string };
@@ -29,18 +29,18 @@ export type Access = {
   /** In the order in which the controller tries them. */
   readonly logins: readonly Login[];
   readonly password: { readonly value: string | undefined; readonly observed: ObservedAuth['password'] };
-  readonly kept: Kept;
+  readonly kept: StoredPasswords;
   readonly tls: Omit<EtcdTls, 'serverName'> | undefined;
   /** Why `tls` is undefined although the cluster uses TLS. */
-  readonly lacking: string | undefined;
+  readonly tlsError: string | undefined;
 };
 
 /** Stays true after `auth` is removed from the spec, for as long as etcd still requires a password. */
-const keepsPassword = ({ spec, status }: Prepared): boolean =>
+const needsPassword = ({ spec, status }: QuorumConfig): boolean =>
   spec.auth?.rootCredentialsSecretName !== undefined || status.authEnabled === true;
 
 /** Lists the names of all Secrets that hold the cluster's certificates or passwords. */
-export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly string[] => {
+export const secretNames = (cluster: ClusterName, quorum: QuorumConfig): readonly string[] => {
   const { tls, auth } = quorum.spec;
   const { client, peer } = tls ?? {};
   const names = [
@@ -50,13 +50,15 @@ export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly st
     client?.clientCASecretName,
     peer?.secretName,
     auth?.rootCredentialsSecretName,
-    keepsPassword(quorum) ? inUseName(cluster.name, 'root') : undefined,
+    needsPassword(quorum) ? inUseSecretName(cluster.name, 'root') : undefined,
     // Include the client certificate even without mutual TLS: see {@link formerClientCertificate}.
-    ...(client === undefined ? [] : [inUseName(cluster.name, 'server'), inUseName(cluster.name, 'operator-client')]),
-    ...(peer === undefined ? [] : [inUseName(cluster.name, 'peer')]),
+    ...(client === undefined
+      ? []
+      : [inUseSecretName(cluster.name, 'server'), inUseSecretName(cluster.name, 'operator-client')]),
+    ...(peer === undefined ? [] : [inUseSecretName(cluster.name, 'peer')]),
     ...(client?.consumerSecretName === undefined
       ? []
-      : [client.consumerSecretName, inUseName(cluster.name, 'consumer')]),
+      : [client.consumerSecretName, inUseSecretName(cluster.name, 'consumer')]),
   ];
   return [...new Set(names.flatMap((name) => name ?? []))];
 };
@@ -69,34 +71,37 @@ const bytes = (view: SecretView | undefined, key: string): Buffer | undefined =>
 
 const text = (view: SecretView | undefined, key: string): string | undefined => bytes(view, key)?.toString('utf8');
 
-const passwordIn = (name: string | undefined, view: SecretView | undefined): Access['password'] => {
-  const lacking = (
+const readPassword = (name: string | undefined, view: SecretView | undefined): Access['password'] => {
+  const unavailable = (
     reason: Extract<ObservedAuth['password'], { known: false }>['reason'],
     why: string,
   ): Access['password'] => ({ value: undefined, observed: { known: false, reason, why } });
-  if (name === undefined) return lacking('SecretMissing', 'the spec does not name a Secret with the root password');
+  if (name === undefined) return unavailable('SecretMissing', 'the spec does not name a Secret with the root password');
   if (view === undefined || view.is === 'unread') {
-    return lacking(
+    return unavailable(
       'SecretUnread',
       `the operator cannot read root password Secret ${name}: ${view?.why ?? 'the API server has not responded yet'}`,
     );
   }
-  if (view.is === 'absent') return lacking('SecretMissing', `root password Secret ${name} does not exist`);
+  if (view.is === 'absent') return unavailable('SecretMissing', `root password Secret ${name} does not exist`);
   const { type = 'Opaque' } = view.secret;
   if (!PASSWORD_TYPES.includes(type)) {
-    return lacking('SecretWrongType', `Secret ${name} has type ${type}, expected ${PASSWORD_TYPES.join(' or ')}`);
+    return unavailable('SecretWrongType', `Secret ${name} has type ${type}, expected ${PASSWORD_TYPES.join(' or ')}`);
   }
   const value = text(view, 'password');
   if (value === undefined) {
-    return lacking('SecretIncomplete', `Secret ${name} has no root password: the key "password" is missing or empty`);
+    return unavailable(
+      'SecretIncomplete',
+      `Secret ${name} has no root password: the key "password" is missing or empty`,
+    );
   }
   const length = Buffer.byteLength(value);
   const tooLong = `the root password in Secret ${name} is ${length} bytes long, but etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
-  if (length > MAX_PASSWORD_LENGTH) return lacking('SecretTooLarge', tooLong);
+  if (length > MAX_PASSWORD_LENGTH) return unavailable('SecretTooLarge', tooLong);
   return { value, observed: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
 };
 
-const keptIn = (view: SecretView | undefined): Kept => {
+const readStoredPasswords = (view: SecretView | undefined): StoredPasswords => {
   if (view === undefined || view.is === 'absent') return {};
   if (view.is === 'unread') return { unread: view.why };
   if (view.secret.type !== IN_USE_TYPE)
@@ -110,7 +115,10 @@ const keptIn = (view: SecretView | undefined): Kept => {
   };
 };
 
-export const keptSeen = (wanted: string | undefined, { password, next, unread }: Kept): ObservedAuth['kept'] => {
+export const observeStoredPassword = (
+  wanted: string | undefined,
+  { password, next, unread }: StoredPasswords,
+): ObservedAuth['kept'] => {
   if (unread !== undefined) return unknown(unread);
   if (wanted === undefined || (password !== wanted && next !== wanted)) return known('missing');
   return known(password === wanted && next === undefined ? 'alone' : 'among');
@@ -120,7 +128,7 @@ export const keptSeen = (wanted: string | undefined, { password, next, unread }:
  * Orders the credentials to try: the password in the user's Secret, then its earlier passwords, one of which etcd may
  * still have, and finally no password, in which case etcd takes the user from the client certificate.
  */
-const loginsOf = (wanted: string | undefined, { password, next, former = [] }: Kept): readonly Login[] => [
+const listLogins = (wanted: string | undefined, { password, next, former = [] }: StoredPasswords): readonly Login[] => [
   ...(wanted === undefined ? [] : [{ by: 'password' as const, password: wanted }]),
   ...[...new Set([next, password, ...former])].flatMap((earlier) =>
     earlier === undefined || earlier === wanted ? [] : [{ by: 'earlier' as const, password: earlier }],
@@ -138,7 +146,7 @@ const inUseView = (
   secretName: string,
   views: ReadonlyMap<string, SecretView>,
 ): SecretView | undefined => {
-  const view = views.get(inUseName(cluster, PURPOSES[role]));
+  const view = views.get(inUseSecretName(cluster, PURPOSES[role]));
   return view?.is === 'there' && view.secret.type === IN_USE_TYPE ? view : views.get(secretName);
 };
 
@@ -146,7 +154,7 @@ const inUseView = (
  * Returns why a Secret needed for connections is rejected. It must not reach OpenSSL, which would parse all of it and
  * verify signatures with its keys on every connection, however expensive that is.
  */
-const refusalIn = (certificates: readonly ObservedCertificate[]): string | undefined => {
+const findRejectedSecret = (certificates: readonly ObservedCertificate[]): string | undefined => {
   for (const certificate of certificates) {
     const { role, secretName, secret } = certificate;
     if (role !== 'server' && role !== 'client') continue;
@@ -170,32 +178,32 @@ const formerClientCertificate = (
     ? present({ certificate: bytes(view, 'tls.crt'), key: bytes(view, 'tls.key') })
     : {};
 
-const transportOf = (
+const buildTlsConfig = (
   cluster: string,
   client: NonNullable<EtcdQuorumSpec['tls']>['client'],
   views: ReadonlyMap<string, SecretView>,
   certificates: readonly ObservedCertificate[],
   read: ReadSecret,
-): Pick<Access, 'tls' | 'lacking'> => {
-  if (client === undefined) return { tls: undefined, lacking: undefined };
-  const refused = refusalIn(certificates);
-  if (refused !== undefined) return { tls: undefined, lacking: refused };
+): Pick<Access, 'tls' | 'tlsError'> => {
+  if (client === undefined) return { tls: undefined, tlsError: undefined };
+  const refused = findRejectedSecret(certificates);
+  if (refused !== undefined) return { tls: undefined, tlsError: refused };
   const ca = bytes(inUseView(cluster, 'server', client.serverSecretName, views), 'ca.crt');
-  if (ca === undefined) return { tls: undefined, lacking: `Secret ${client.serverSecretName} has no ca.crt` };
+  if (ca === undefined) return { tls: undefined, tlsError: `Secret ${client.serverSecretName} has no ca.crt` };
   const own = client.operatorClientSecretName;
   if (own === undefined) {
-    const former = formerClientCertificate(views.get(inUseName(cluster, 'operator-client')), read);
-    return { tls: { ca, ...former }, lacking: undefined };
+    const former = formerClientCertificate(views.get(inUseSecretName(cluster, 'operator-client')), read);
+    return { tls: { ca, ...former }, tlsError: undefined };
   }
-  const shown = inUseView(cluster, 'client', own, views);
-  const certificate = bytes(shown, 'tls.crt');
-  const key = bytes(shown, 'tls.key');
+  const clientSecret = inUseView(cluster, 'client', own, views);
+  const certificate = bytes(clientSecret, 'tls.crt');
+  const key = bytes(clientSecret, 'tls.key');
   return certificate === undefined || key === undefined
-    ? { tls: undefined, lacking: `Secret ${own} has no client certificate` }
-    : { tls: { ca, certificate, key }, lacking: undefined };
+    ? { tls: undefined, tlsError: `Secret ${own} has no client certificate` }
+    : { tls: { ca, certificate, key }, tlsError: undefined };
 };
 
-export const accessOf = (
+export const buildAccess = (
   cluster: string,
   spec: EtcdQuorumSpec | undefined,
   views: ReadonlyMap<string, SecretView>,
@@ -203,12 +211,12 @@ export const accessOf = (
   read: ReadSecret,
 ): Access => {
   const secret = spec?.auth?.rootCredentialsSecretName;
-  const password = passwordIn(secret, secret === undefined ? undefined : views.get(secret));
-  const kept = keptIn(views.get(inUseName(cluster, 'root')));
+  const password = readPassword(secret, secret === undefined ? undefined : views.get(secret));
+  const kept = readStoredPasswords(views.get(inUseSecretName(cluster, 'root')));
   return {
-    ...transportOf(cluster, spec?.tls?.client, views, certificates, read),
+    ...buildTlsConfig(cluster, spec?.tls?.client, views, certificates, read),
     password,
     kept,
-    logins: loginsOf(password.value, kept),
+    logins: listLogins(password.value, kept),
   };
 };

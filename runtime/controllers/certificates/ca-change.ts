@@ -1,10 +1,10 @@
 /** Executes the steps that put certificates into use, including those of a CA rotation. */
-import { ANNOTATIONS, inUseName } from '../../../api/names.ts';
+import { ANNOTATIONS, inUseSecretName } from '../../../api/names.ts';
 import { normalizedKeyPair } from '../../adapters/tls-secret.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
-import { writeInUse } from './in-use-secrets.ts';
+import { writeInUseSecret } from './in-use-secrets.ts';
 
 const CHANGED: Outcome = {
   was: 'early',
@@ -19,14 +19,14 @@ export const useCertificate = async (
 ): Promise<Outcome> => {
   const { ctx, observed } = stepCtx;
   const purpose = PURPOSES[role];
-  const inUse = ctx.secrets.get(observed.namespace, inUseName(observed.cluster, purpose));
+  const inUse = ctx.secrets.get(observed.namespace, inUseSecretName(observed.cluster, purpose));
   const offered = ctx.secrets.get(observed.namespace, from);
   if (versions.inUse !== (inUse.is === 'there' ? inUse.secret.metadata.resourceVersion : undefined)) return CHANGED;
   const source = what === 'widen' ? inUse : offered;
   if (source.is !== 'there') return CHANGED;
   if (what !== 'widen' && versions.from?.split(',')[0] !== source.secret.metadata.resourceVersion) return CHANGED;
   const changes = what === 'widen' || (what === 'pass on' && authority !== undefined);
-  await writeInUse(stepCtx, {
+  await writeInUseSecret(stepCtx, {
     purpose,
     data: { ...normalizedKeyPair(source.secret), 'ca.crt': Buffer.from(authorities).toString('base64') },
     ...(changes ? { annotations: { [ANNOTATIONS.changedAt]: new Date(observed.now).toISOString() } } : {}),

@@ -7,30 +7,30 @@ import { addressURL, PORTS, peerHost, type Scheme } from '../../../api/names.ts'
 import { rootData } from '../../core/certificates/in-use-secret.ts';
 import { unknown } from '../../core/cluster/fact.ts';
 import {
-  authoritiesOf,
   inUseOf,
   type ObservedCertificate,
+  partitionBySubject,
   trustBundle,
-  withoutNamesakes,
+  trustedCAs,
 } from '../../core/cluster/trust.ts';
-import { type EtcdClients, EtcdError, type EtcdLoginPlace, type EtcdTls } from '../../ports/etcd.ts';
+import { type EtcdAuthEndpoint, type EtcdClients, EtcdError, type EtcdTls } from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
-import { type ClusterName, clusterKey, type Dialled, type EtcdClientFactory } from '../context.ts';
-import { type Access, accessOf, keptSeen, secretNames } from './access.ts';
+import { type ClusterName, clusterKey, type EtcdClientFactory, type MemberEndpoint } from '../context.ts';
+import { type Access, buildAccess, observeStoredPassword, secretNames } from './access.ts';
 import { observedCertificates, type ReadSecret } from './observed-certificates.ts';
 import { createTlsProbe, type TlsProbe } from './tls-probe.ts';
 
 /** The factory's state for one cluster. */
-type Contact = {
+type ClusterConnection = {
   readonly cluster: ClusterName;
   /** Undefined until the cluster's Secrets have been read. */
   access: Access | undefined;
   /** The index of the credentials in use. An index past the end means that etcd has rejected all of them. */
-  turn: number;
+  loginIndex: number;
   /** The members that serve clients. */
-  voters: readonly Dialled[];
+  voters: readonly MemberEndpoint[];
   /** The URLs that have clients with the current certificates. */
-  dialled: Set<string>;
+  dialledURLs: Set<string>;
   /** The trusted CA bundles. There can be several because two CAs with the same subject cannot share a bundle. */
   bundles: readonly Uint8Array[];
   certificates: readonly ObservedCertificate[];
@@ -40,7 +40,7 @@ type Contact = {
 const url = (scheme: Scheme, ip: string): string => addressURL(scheme, ip, PORTS.client);
 
 /** This never changes during a Pod's lifetime, because changing the scheme recreates the Pod. */
-const servesTls = ({ config, tlsName }: Dialled): boolean =>
+const servesTls = ({ config, tlsName }: MemberEndpoint): boolean =>
   tlsName !== undefined || /^advertise-client-urls: "https:/m.test(config ?? '');
 
 const digest = ({ tls }: Access): string =>
@@ -50,7 +50,7 @@ const digest = ({ tls }: Access): string =>
  * The maximum number of CA bundles to try with a member. Each costs a connection, and all of them may fail. There are
  * more than two only if a CA was rotated several times with the same subject.
  */
-const MAX_LISTS = 5;
+const MAX_CA_BUNDLES = 5;
 
 export type EtcdClientFactoryOptions = {
   readonly secrets: NamedSecrets;
@@ -59,25 +59,25 @@ export type EtcdClientFactoryOptions = {
 };
 
 export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFactoryOptions): EtcdClientFactory => {
-  const contacts = new Map<string, Contact>();
+  const connections = new Map<string, ClusterConnection>();
   /** The index of the CA bundle that verifies each member's certificate, by URL. */
-  const knownBy = new Map<string, number>();
+  const bundleIndexByURL = new Map<string, number>();
 
-  const find = (cluster: ClusterName): Contact | undefined => contacts.get(clusterKey(cluster));
-  const findOrAdd = (cluster: ClusterName): Contact => {
+  const find = (cluster: ClusterName): ClusterConnection | undefined => connections.get(clusterKey(cluster));
+  const findOrAdd = (cluster: ClusterName): ClusterConnection => {
     const present = find(cluster);
     if (present !== undefined) return present;
-    const fresh: Contact = {
+    const fresh: ClusterConnection = {
       cluster,
       access: undefined,
-      turn: 0,
+      loginIndex: 0,
       voters: [],
-      dialled: new Set(),
+      dialledURLs: new Set(),
       bundles: [],
       certificates: [],
       probe: createTlsProbe(),
     };
-    contacts.set(clusterKey(cluster), fresh);
+    connections.set(clusterKey(cluster), fresh);
     return fresh;
   };
 
@@ -85,12 +85,12 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
    * The controller dials the Pod IP because DNS records lag behind, but still verifies the certificate against the
    * Pod's DNS name.
    */
-  const tlsTo = (
-    { cluster, bundles }: Contact,
+  const tlsConfigFor = (
+    { cluster, bundles }: ClusterConnection,
     tls: NonNullable<Access['tls']>,
-    { ip, name, tlsName }: Dialled,
+    { ip, name, tlsName }: MemberEndpoint,
   ): EtcdTls => {
-    const ca = bundles.length > 0 ? bundles[(knownBy.get(url('https', ip)) ?? 0) % bundles.length] : undefined;
+    const ca = bundles.length > 0 ? bundles[(bundleIndexByURL.get(url('https', ip)) ?? 0) % bundles.length] : undefined;
     return {
       ...tls,
       ...(ca === undefined ? {} : { ca }),
@@ -102,13 +102,13 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
    * The endpoints at which a client of `pod` can authenticate if that member is a learner, which cannot verify
    * passwords.
    */
-  const otherLogins = (cluster: ClusterName, pod: Dialled): EtcdLoginPlace[] => {
-    const contact = find(cluster);
-    const tls = contact?.access?.tls;
-    if (contact === undefined || tls === undefined) return [];
-    return contact.voters
+  const authEndpointsFor = (cluster: ClusterName, pod: MemberEndpoint): EtcdAuthEndpoint[] => {
+    const connection = find(cluster);
+    const tls = connection?.access?.tls;
+    if (connection === undefined || tls === undefined) return [];
+    return connection.voters
       .filter(({ ip }) => ip !== pod.ip)
-      .map((voter) => ({ url: url('https', voter.ip), tls: tlsTo(contact, tls, voter) }));
+      .map((voter) => ({ url: url('https', voter.ip), tls: tlsConfigFor(connection, tls, voter) }));
   };
 
   return {
@@ -119,90 +119,90 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
         names.length === 0 ? new Map<string, SecretView>() : await secrets.follow(key, cluster.namespace, names);
       if (names.length === 0) secrets.forget(key);
       // Look this up after the await, because the cluster may have been forgotten in the meantime.
-      const contact = findOrAdd(cluster);
-      const before = contact.access;
-      contact.certificates = observedCertificates(cluster.name, quorum?.spec.tls, views, read);
-      contact.access = accessOf(cluster.name, quorum?.spec, views, contact.certificates, read);
-      contact.turn = 0;
-      if (before !== undefined && digest(before) !== digest(contact.access)) {
+      const connection = findOrAdd(cluster);
+      const before = connection.access;
+      connection.certificates = observedCertificates(cluster.name, quorum?.spec.tls, views, read);
+      connection.access = buildAccess(cluster.name, quorum?.spec, views, connection.certificates, read);
+      connection.loginIndex = 0;
+      if (before !== undefined && digest(before) !== digest(connection.access)) {
         // Close the clients with the old certificate, whose connections would otherwise stay open until the idle
         // timeout.
-        for (const one of contact.dialled) etcd.forget(one);
-        contact.dialled.clear();
+        for (const one of connection.dialledURLs) etcd.forget(one);
+        connection.dialledURLs.clear();
       }
-      const server = contact.certificates.find(({ role }) => role === 'server');
-      const lists = server === undefined ? [] : withoutNamesakes(authoritiesOf(server));
-      contact.bundles = lists.slice(0, MAX_LISTS).map((list) => Buffer.from(trustBundle(list)));
-      return contact.certificates;
+      const server = connection.certificates.find(({ role }) => role === 'server');
+      const lists = server === undefined ? [] : partitionBySubject(trustedCAs(server));
+      connection.bundles = lists.slice(0, MAX_CA_BUNDLES).map((list) => Buffer.from(trustBundle(list)));
+      return connection.certificates;
     },
     client: (cluster, pod) => {
       // Never send a password in plaintext, regardless of the spec.
       if (!servesTls(pod)) return etcd.at({ url: url('http', pod.ip) });
-      const contact = find(cluster);
+      const connection = find(cluster);
       const address = url('https', pod.ip);
-      if (contact?.access?.tls === undefined) {
+      if (connection?.access?.tls === undefined) {
         throw new EtcdError({
           reason: 'TlsRefused',
           operation: 'dial',
           url: address,
           detail:
-            contact?.access?.lacking ??
+            connection?.access?.tlsError ??
             'the member serves TLS, but the spec does not name a Secret with its certificates',
           mayHaveHappened: false,
         });
       }
-      const { access, turn, dialled } = contact;
+      const { access, loginIndex: turn, dialledURLs: dialled } = connection;
       dialled.add(address);
       const password = access.logins[turn]?.password;
       // Evaluated lazily, because the Secrets may change before the client next authenticates.
-      const loginAt = (): EtcdLoginPlace[] => otherLogins(cluster, pod);
+      const loginAt = (): EtcdAuthEndpoint[] => authEndpointsFor(cluster, pod);
       return etcd.at({
         url: address,
         ...(password === undefined ? {} : { auth: { username: 'root', password, loginAt } }),
-        tls: tlsTo(contact, contact.access.tls, pod),
+        tls: tlsConfigFor(connection, connection.access.tls, pod),
       });
     },
     probeTls: async (cluster, pod, check, call) => {
-      const contact = find(cluster);
-      const tls = contact?.access?.tls;
-      if (contact === undefined || tls === undefined || !servesTls(pod)) return undefined;
-      const inUse = contact.certificates.find(({ role }) => role === 'server')?.inUse;
-      return contact.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
+      const connection = find(cluster);
+      const tls = connection?.access?.tls;
+      if (connection === undefined || tls === undefined || !servesTls(pod)) return undefined;
+      const inUse = connection.certificates.find(({ role }) => role === 'server')?.inUse;
+      return connection.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
         // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
         // succeeded.
-        const client = etcd.dial({ url: url('https', pod.ip), tls: tlsTo(contact, tls, pod) });
+        const client = etcd.dial({ url: url('https', pod.ip), tls: tlsConfigFor(connection, tls, pod) });
         await client.status(call).finally(() => client.close());
       });
     },
     setVoters: (cluster, pods) => {
       findOrAdd(cluster).voters = pods;
     },
-    tryNextAuthorities: (cluster, pod, tried) => {
+    tryNextCABundle: (cluster, pod, tried) => {
       const lists = find(cluster)?.bundles.length ?? 0;
       if (tried >= lists - 1) return false;
       const address = url('https', pod.ip);
-      knownBy.set(address, ((knownBy.get(address) ?? 0) + 1) % lists);
+      bundleIndexByURL.set(address, ((bundleIndexByURL.get(address) ?? 0) + 1) % lists);
       return true;
     },
-    loginNumber: (cluster) => find(cluster)?.turn ?? 0,
+    loginNumber: (cluster) => find(cluster)?.loginIndex ?? 0,
     tryNextLogin: (cluster, loginNumber) => {
-      const contact = findOrAdd(cluster);
+      const connection = findOrAdd(cluster);
       // If the indexes differ, a concurrent call has already moved on to the next credentials.
-      if (contact.turn === loginNumber) contact.turn += 1;
-      return contact.turn < (contact.access?.logins.length ?? 1);
+      if (connection.loginIndex === loginNumber) connection.loginIndex += 1;
+      return connection.loginIndex < (connection.access?.logins.length ?? 1);
     },
     login: (cluster) => {
-      const { access, turn = 0 } = find(cluster) ?? {};
+      const { access, loginIndex: turn = 0 } = find(cluster) ?? {};
       const why = "the operator has not read the cluster's Secrets yet";
       return {
         password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why },
-        kept: access === undefined ? unknown(why) : keptSeen(access.password.value, access.kept),
+        kept: access === undefined ? unknown(why) : observeStoredPassword(access.password.value, access.kept),
         accepted: access?.logins[turn]?.by ?? 'none',
       };
     },
     password: (cluster) => find(cluster)?.access?.password.value,
-    toKeep: (cluster, as) => {
-      const { access, turn = 0 } = find(cluster) ?? {};
+    inUseSecretData: (cluster, as) => {
+      const { access, loginIndex: turn = 0 } = find(cluster) ?? {};
       const wanted = access?.password.value;
       if (access === undefined || wanted === undefined) return {};
       const login = access.logins[turn];
@@ -218,14 +218,14 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     forget: (cluster) => {
       const key = clusterKey(cluster);
       secrets.forget(key);
-      for (const one of contacts.get(key)?.dialled ?? []) {
+      for (const one of connections.get(key)?.dialledURLs ?? []) {
         etcd.forget(one);
-        knownBy.delete(one);
+        bundleIndexByURL.delete(one);
       }
-      contacts.delete(key);
+      connections.delete(key);
     },
     expiries: () =>
-      [...contacts.values()].flatMap(({ cluster, certificates }) =>
+      [...connections.values()].flatMap(({ cluster, certificates }) =>
         certificates.flatMap((certificate) => {
           const { secretName, secret } = certificate;
           const leaf = inUseOf(certificate)?.leaf ?? (secret.known ? secret.value?.leaf : undefined);

@@ -7,12 +7,12 @@ import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { isKubeError, resources } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { rootSecretOf, writeInUse } from './in-use-secrets.ts';
+import { rootSecretName, writeInUseSecret } from './in-use-secrets.ts';
 
 const NAME = 'demo-root-in-use';
 const text = (value: string): string => Buffer.from(value).toString('base64');
 
-const opened = (t: TestContext) => {
+const setup = (t: TestContext) => {
   const store = fakeKubeStore({ now: () => 0 });
   store.put(resources.namespaces, { metadata: { name: 'ns' } });
   const { kube } = kubeInProcess(store);
@@ -23,14 +23,14 @@ const opened = (t: TestContext) => {
     observed: { namespace: 'ns', cluster: 'demo', quorum: { uid: 'q1', controllerUID: 'c1' } } as Observed,
     signal: new AbortController().signal,
   };
-  const write = (data: Record<string, string>) => writeInUse(stepCtx, { purpose: 'root', data });
+  const write = (data: Record<string, string>) => writeInUseSecret(stepCtx, { purpose: 'root', data });
   const stored = () => kube.get({ resource: resources.secrets, namespace: 'ns', name: NAME });
   t.after(() => secrets.stop());
   return { secrets, store, follow, write, stored };
 };
 
 test('creates the in-use Secret and replaces all of its data on later writes', async (t) => {
-  const { follow, write, stored } = opened(t);
+  const { follow, write, stored } = setup(t);
   await follow();
   await write({ password: text('a'), other: text('b') });
   await write({ password: text('c') });
@@ -48,7 +48,7 @@ test('creates the in-use Secret and replaces all of its data on later writes', a
 });
 
 test('a write conflicts if the Secret has changed since the decision', async (t) => {
-  const { store, follow, write } = opened(t);
+  const { store, follow, write } = setup(t);
   await follow();
   await write({ password: text('a') });
   store.put(resources.secrets, {
@@ -60,7 +60,7 @@ test('a write conflicts if the Secret has changed since the decision', async (t)
 });
 
 test('does not overwrite a Secret with the same name that the controller did not create', async (t) => {
-  const { store, follow, write, stored } = opened(t);
+  const { store, follow, write, stored } = setup(t);
   store.put(resources.secrets, {
     metadata: { name: NAME, namespace: 'ns' },
     type: 'Opaque',
@@ -72,16 +72,16 @@ test('does not overwrite a Secret with the same name that the controller did not
 });
 
 test('writes nothing while the Secret cannot be read', async (t) => {
-  const { write, stored } = opened(t);
+  const { write, stored } = setup(t);
   await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Unavailable'));
   assert.equal(await stored(), undefined);
 });
 
 test("Pods read the root password from the in-use Secret, or from the user's Secret until that exists", async (t) => {
-  const { secrets, follow, write } = opened(t);
+  const { secrets, follow, write } = setup(t);
   await follow();
   const of = (authEnabled: boolean, rootCredentialsSecretName?: string) =>
-    rootSecretOf(
+    rootSecretName(
       secrets,
       { namespace: 'ns', name: 'demo' },
       {

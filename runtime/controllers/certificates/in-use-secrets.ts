@@ -5,7 +5,7 @@
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
+import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type InUse, inUseSecret } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
@@ -17,13 +17,13 @@ import { type ClusterName, type ControllerContext, FIELD_MANAGER } from '../cont
  * Returns the name of the Secret from which the controller's Pods read the root password. This is the in-use copy,
  * because the user may since have edited or emptied their own Secret, which is used only until the copy exists.
  */
-export const rootSecretOf = (
+export const rootSecretName = (
   secrets: Pick<NamedSecrets, 'get'>,
   { namespace, name }: ClusterName,
   quorum: { readonly spec: EtcdQuorumSpec; readonly status?: EtcdQuorumStatus },
 ): string | undefined => {
   if (quorum.status?.authEnabled !== true) return undefined;
-  const own = inUseName(name, 'root');
+  const own = inUseSecretName(name, 'root');
   const view = secrets.get(namespace, own);
   const kept = view.is === 'there' && secretBytes(view.secret, 'password') !== undefined;
   return kept ? own : quorum.spec.auth?.rootCredentialsSecretName;
@@ -33,17 +33,17 @@ export const rootSecretOf = (
  * Creates the Secret or replaces all of its data. If another process has written it since it was read, the write fails
  * with `Conflict` or `AlreadyExists` and the next reconcile plans again. The Secret must be watched by `ctx.secrets`.
  */
-export const writeInUse = async (
+export const writeInUseSecret = async (
   {
     ctx,
     observed,
     signal,
   }: { readonly ctx: ControllerContext; readonly observed: Observed; readonly signal: AbortSignal },
-  of: Pick<InUse, 'purpose' | 'data' | 'annotations'>,
+  contents: Pick<InUse, 'purpose' | 'data' | 'annotations'>,
 ): Promise<void> => {
   const { namespace, cluster, quorum } = observed;
   if (quorum === undefined) return;
-  const wanted = inUseSecret({ namespace, cluster, quorum, ...of });
+  const wanted = inUseSecret({ namespace, cluster, quorum, ...contents });
   const { name } = wanted.metadata;
   const view = ctx.secrets.get(namespace, name);
   if (view.is === 'unread') throw new KubeError('Unavailable', `Secret ${namespace}/${name}: ${view.why}`);
@@ -57,7 +57,7 @@ export const writeInUse = async (
   if (type !== IN_USE_TYPE) {
     throw new KubeError('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the operator did not create it`);
   }
-  const gone = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
+  const removedKeys = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
   const { labels, ownerReferences } = wanted.metadata;
   ctx.secrets.keep(
     await ctx.kube.mergePatch<Secret>(
@@ -68,9 +68,9 @@ export const writeInUse = async (
           resourceVersion: metadata.resourceVersion,
           labels,
           ownerReferences,
-          ...present({ annotations: of.annotations }),
+          ...present({ annotations: contents.annotations }),
         },
-        data: { ...gone, ...wanted.data },
+        data: { ...removedKeys, ...wanted.data },
       },
       options,
     ),

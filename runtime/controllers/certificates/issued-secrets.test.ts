@@ -29,7 +29,7 @@ const issued = (metadata: { labels?: object; annotations?: object; ownerReferenc
   data: { 'tls.crt': 'YQ==', 'tls.key': 'Yg==' },
 });
 
-const opened = async (t: TestContext, secret: object = issued()) => {
+const setup = async (t: TestContext, secret: object = issued()) => {
   const store = fakeKubeStore({ now: () => 0 });
   store.put(resources.namespaces, { metadata: { name: 'ns' } });
   const { kube } = kubeInProcess(store);
@@ -104,25 +104,25 @@ test('lists the Secrets that cert-manager issues, only for connections that use 
 
 for (const how of ['Background', 'Foreground'] as const) {
   test(`an issued Secret is garbage collected after ${how.toLowerCase()} deletion of its cluster, because it holds a private key`, async (t) => {
-    const { ensure, removeClaim, stored } = await opened(t);
+    const { ensure, removeClaim: deleteCluster, stored } = await setup(t);
     await ensure();
-    await removeClaim(how);
+    await deleteCluster(how);
     assert.equal(await stored(), undefined);
   });
 }
 
 test('the Secret is kept until its Certificate is deleted, because cert-manager would reissue it', async (t) => {
-  const { ensure, kube, certificate, removeClaim, stored } = await opened(t);
+  const { ensure, kube, certificate, removeClaim: deleteCluster, stored } = await setup(t);
   await ensure();
   await kube.mergePatch(certificate, { metadata: { finalizers: ['example.com/slow'] } });
-  await removeClaim();
+  await deleteCluster();
   assert.ok(await stored());
   await kube.mergePatch(certificate, { metadata: { finalizers: null } });
   assert.equal(await stored(), undefined);
 });
 
 test('the Secret survives the deletion of its Certificate while the cluster exists, and is then owned by the next Certificate', async (t) => {
-  const { ensure, kube, certificate, clock, owners, stored, writes } = await opened(t);
+  const { ensure, kube, certificate, clock, owners, stored, writes } = await setup(t);
   await ensure();
   await kube.delete(certificate);
   assert.ok(await stored());
@@ -138,16 +138,16 @@ test('the Secret survives the deletion of its Certificate while the cluster exis
 });
 
 test('the Secret survives orphan deletion of its cluster, and a concurrent reconcile does not restore the owner reference', async (t) => {
-  const { ensure, removeClaim, stored, owners } = await opened(t);
+  const { ensure, removeClaim: deleteCluster, stored, owners } = await setup(t);
   await ensure();
-  await removeClaim('Orphan');
+  await deleteCluster('Orphan');
   await ensure();
   assert.ok(await stored());
   assert.deepEqual(await owners(), ['Certificate']);
 });
 
 test('the owners are set in one write that leaves the data unchanged', async (t) => {
-  const { ensure, owners, stored, writes } = await opened(t);
+  const { ensure, owners, stored, writes } = await setup(t);
   await ensure();
   await ensure();
   assert.deepEqual((await owners()).toSorted(), ['Certificate', 'EtcdCluster']);
@@ -165,17 +165,17 @@ for (const [what, secret] of [
   ],
 ] as const) {
   test(`${what} outlives the cluster`, async (t) => {
-    const { ensure, removeClaim, stored, writes } = await opened(t, secret);
+    const { ensure, removeClaim: deleteCluster, stored, writes } = await setup(t, secret);
     await ensure();
     assert.equal(writes(), 0);
-    await removeClaim();
+    await deleteCluster();
     assert.ok(await stored());
   });
 }
 
 test("adding the keep annotation removes the controller's owner references and leaves others", async (t) => {
   const theirs = { apiVersion: 'v1', kind: 'ConfigMap', name: 'theirs', uid: 'u' };
-  const { ensure, kube, owners } = await opened(t, issued({ ownerReferences: [theirs] }));
+  const { ensure, kube, owners } = await setup(t, issued({ ownerReferences: [theirs] }));
   await ensure();
   assert.equal((await owners()).length, 3);
   await kube.mergePatch(
@@ -187,7 +187,7 @@ test("adding the keep annotation removes the controller's owner references and l
 });
 
 test('a missing permission is logged, does not block other work, and is retried after a minute', async (t) => {
-  const { ensure, refuse, warnings, clock, owners, writes } = await opened(t);
+  const { ensure, refuse, warnings, clock, owners, writes } = await setup(t);
   refuse(true);
   await ensure();
   await ensure();
@@ -205,7 +205,7 @@ for (const [what, quorum] of [
   ['belongs to an earlier EtcdCluster', { controllerUID: 'earlier' }],
 ] as const) {
   test(`nothing is written for a cluster whose EtcdQuorum ${what}`, async (t) => {
-    const { ensure, writes } = await opened(t);
+    const { ensure, writes } = await setup(t);
     await ensure(quorum);
     assert.equal(writes(), 0);
   });

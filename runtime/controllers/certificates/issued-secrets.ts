@@ -19,7 +19,7 @@ import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } f
  * The retry delay after a rejected request (usually a missing permission) or while a Certificate is missing. Retrying
  * sooner would not help.
  */
-const AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 
 /** Lists the names of the Secrets that cert-manager issues for this spec, whether or not they exist yet. */
 export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefined): readonly string[] => {
@@ -40,18 +40,19 @@ const isIssued = ({ metadata: { labels, annotations } }: Stored<Secret>, cluster
   labels[LABELS.certificate] !== undefined &&
   annotations?.[CERTIFICATE_NAME] !== undefined;
 
-const ownerIn = ({ metadata }: Stored<Secret>, resource: Resource): string | undefined =>
+const ownerUID = ({ metadata }: Stored<Secret>, resource: Resource): string | undefined =>
   metadata.ownerReferences?.find(
     ({ apiVersion, kind }) => apiVersion === apiVersionOf(resource) && kind === resource.kind,
   )?.uid;
 
-const isKept = ({ metadata }: Stored<Secret>): boolean => metadata.annotations?.[ANNOTATIONS.keep] !== undefined;
+const hasKeepAnnotation = ({ metadata }: Stored<Secret>): boolean =>
+  metadata.annotations?.[ANNOTATIONS.keep] !== undefined;
 
-const isRight = (secret: Stored<Secret>, clusterUID: string): boolean => {
+const hasExpectedOwners = (secret: Stored<Secret>, clusterUID: string): boolean => {
   const [etcdCluster, certificate] = [resources.etcdclusters, resources.certificates].map((owner) =>
-    ownerIn(secret, owner),
+    ownerUID(secret, owner),
   );
-  return isKept(secret)
+  return hasKeepAnnotation(secret)
     ? etcdCluster === undefined && certificate === undefined
     : etcdCluster === clusterUID && certificate !== undefined;
 };
@@ -73,7 +74,7 @@ export type SecretOwnership = {
 export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerContext): SecretOwnership => {
   const notBefore = new Map<string, number>();
 
-  const certificateOf = async (secret: Stored<Secret>, namespace: string, signal: AbortSignal) => {
+  const getCertificate = async (secret: Stored<Secret>, namespace: string, signal: AbortSignal) => {
     const name = secret.metadata.annotations?.[CERTIFICATE_NAME] ?? '';
     try {
       return await kube.get({ resource: resources.certificates, namespace, name }, { signal });
@@ -92,22 +93,22 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
   ): Promise<boolean> => {
     const { controllerUID: clusterUID } = quorum;
     if (quorum.deleting || clusterUID === undefined) return true;
-    const wrong = issuedSecretNames(cluster.name, quorum.spec.tls).flatMap((name) => {
+    const outdated = issuedSecretNames(cluster.name, quorum.spec.tls).flatMap((name) => {
       const view = secrets.get(cluster.namespace, name);
-      return view.is === 'there' && isIssued(view.secret, cluster.name) && !isRight(view.secret, clusterUID)
+      return view.is === 'there' && isIssued(view.secret, cluster.name) && !hasExpectedOwners(view.secret, clusterUID)
         ? [view.secret]
         : [];
     });
-    if (wrong.length === 0) return true;
+    if (outdated.length === 0) return true;
     // Read from the API server rather than the cache. If the EtcdCluster was just deleted with orphaning, a reference
     // to it would get the Secret of a running cluster garbage collected.
     const etcdCluster = await kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
     if (etcdCluster?.metadata.uid !== clusterUID || etcdCluster.metadata.deletionTimestamp !== undefined) return true;
     let complete = true;
-    for (const secret of wrong) {
+    for (const secret of outdated) {
       const ownerReferences: OwnerReference[] = [];
-      if (!isKept(secret)) {
-        const certificate = await certificateOf(secret, cluster.namespace, signal);
+      if (!hasKeepAnnotation(secret)) {
+        const certificate = await getCertificate(secret, cluster.namespace, signal);
         ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster));
         if (certificate === undefined) complete = false;
         else ownerReferences.push(referenceTo(resources.certificates, certificate));
@@ -130,12 +131,12 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
       const key = clusterKey({ name, namespace });
       if (quorum === undefined || clock.elapsed() < (notBefore.get(key) ?? 0)) return;
       try {
-        if (!(await ensure({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + AGAIN_MS);
+        if (!(await ensure({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + RETRY_MS);
       } catch (error) {
         // The Secret changed after it was read, and that change triggers another reconcile.
         if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) return;
         if (!isKubeError(error)) throw error;
-        notBefore.set(key, clock.elapsed() + AGAIN_MS);
+        notBefore.set(key, clock.elapsed() + RETRY_MS);
         log.warn(
           { cluster: key, message: error.message },
           'cannot set owner references on Secrets issued by cert-manager; they will not be deleted with the cluster',

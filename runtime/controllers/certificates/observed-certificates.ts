@@ -1,14 +1,14 @@
 /** Reads a cluster's issued and in-use certificates from its Secrets. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, IN_USE_TYPE, inUseName } from '../../../api/names.ts';
+import { ANNOTATIONS, IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import type { ObservedCertificate, ObservedSecret } from '../../core/cluster/trust.ts';
 import type { SecretView } from '../../ports/secrets.ts';
 
 /** Parses a TLS Secret, whose certificate must be signed by a CA in the `ca.crt` of the second argument. */
-export type ReadSecret = (secret: Secret, authorities: Secret) => ObservedSecret;
+export type ReadSecret = (secret: Secret, caSecret: Secret) => ObservedSecret;
 
 const observedInUse = (view: SecretView | undefined, read: ReadSecret): ObservedCertificate['inUse'] => {
   if (view === undefined || view.is === 'unread') return unknown(view?.why ?? 'the API server has not responded yet');
@@ -33,15 +33,15 @@ export const observedCertificates = (
   const observed = (
     role: ObservedCertificate['role'],
     secretName: string,
-    authorities = secretName,
+    caSecret = secretName,
   ): ObservedCertificate => {
-    const [view, from] = [views.get(secretName), views.get(authorities)];
+    const [view, from] = [views.get(secretName), views.get(caSecret)];
     const unread = view?.is === 'unread' ? view : from?.is === 'unread' ? from : undefined;
     const secret: ObservedCertificate['secret'] =
       view === undefined || unread !== undefined
         ? unknown(unread?.why ?? 'the API server has not responded yet')
         : known(view.is === 'there' ? read(view.secret, from?.is === 'there' ? from.secret : view.secret) : undefined);
-    const inUse = observedInUse(views.get(inUseName(cluster, PURPOSES[role])), read);
+    const inUse = observedInUse(views.get(inUseSecretName(cluster, PURPOSES[role])), read);
     // The CAs may be in another Secret. Record both resource versions so that a later change to either is detected.
     const version = [view, from].map((one) => (one?.is === 'there' ? one.secret.metadata.resourceVersion : '')).join();
     return { role, secretName, secret, version, inUse };

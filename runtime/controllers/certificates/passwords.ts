@@ -2,14 +2,14 @@
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import type { ClusterName } from '../context.ts';
-import { callInTurn, provenClients } from '../member-calls.ts';
-import { changeQuorum, DONE, type Outcome, type StepContext } from '../writes.ts';
-import { writeInUse } from './in-use-secrets.ts';
+import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
+import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
+import { writeInUseSecret } from './in-use-secrets.ts';
 
 /**
  * Treats the error `done` as success, because it means that an earlier attempt of the step has already made the change.
  */
-const unlessDone = async (
+const ignoreAlreadyDone = async (
   call: Promise<unknown>,
   done: EtcdError['reason'],
   otherwise?: () => Promise<unknown>,
@@ -28,46 +28,49 @@ const clusterName = ({ observed }: StepContext): ClusterName => ({
 });
 
 export const keepPassword = async (stepCtx: StepContext, { as }: StepOf<'KeepPassword'>): Promise<Outcome> => {
-  await writeInUse(stepCtx, { purpose: 'root', data: stepCtx.ctx.clientFactory.toKeep(clusterName(stepCtx), as) });
+  await writeInUseSecret(stepCtx, {
+    purpose: 'root',
+    data: stepCtx.ctx.clientFactory.inUseSecretData(clusterName(stepCtx), as),
+  });
   return DONE;
 };
 
 export const enableAuth = async (stepCtx: StepContext): Promise<Outcome> => {
   const { ctx, signal } = stepCtx;
   const password = ctx.clientFactory.password(clusterName(stepCtx));
-  const [client] = provenClients(stepCtx);
+  const [client] = verifiedClients(stepCtx);
   if (client === undefined || password === undefined) return DONE;
-  return callInTurn([client], async () => {
+  return callFirstAccepting([client], async () => {
     // A root user with an unknown password may already exist. Its password can be reset while authentication is
     // disabled.
-    await unlessDone(client.userAdd('root', password, { signal }), 'UserExists', () =>
+    await ignoreAlreadyDone(client.userAdd('root', password, { signal }), 'UserExists', () =>
       client.userChangePassword('root', password, { signal }),
     );
-    await unlessDone(client.roleAdd('root', { signal }), 'RoleExists');
+    await ignoreAlreadyDone(client.roleAdd('root', { signal }), 'RoleExists');
     await client.userGrantRole('root', 'root', { signal });
     await client.authEnable({ signal });
-    await changeQuorum(stepCtx, { authEnabled: true });
+    await patchQuorumStatus(stepCtx, { authEnabled: true });
   });
 };
 
 export const changePassword = async (stepCtx: StepContext): Promise<Outcome> => {
   const { ctx, signal } = stepCtx;
   const password = ctx.clientFactory.password(clusterName(stepCtx));
-  const [client] = provenClients(stepCtx);
+  const [client] = verifiedClients(stepCtx);
   if (client === undefined || password === undefined) return DONE;
-  return callInTurn([client], () => client.userChangePassword('root', password, { signal }));
+  return callFirstAccepting([client], () => client.userChangePassword('root', password, { signal }));
 };
 
 export const disableAuth = async (stepCtx: StepContext): Promise<Outcome> => {
-  const [client] = provenClients(stepCtx);
+  const [client] = verifiedClients(stepCtx);
   if (client === undefined) return DONE;
-  return callInTurn([client], async () => {
+  return callFirstAccepting([client], async () => {
     await client.authDisable({ signal: stepCtx.signal });
-    await changeQuorum(stepCtx, { authEnabled: false });
+    await patchQuorumStatus(stepCtx, { authEnabled: false });
   });
 };
 
 export const recordAuth = async (stepCtx: StepContext, step: StepOf<'RecordAuth'>): Promise<Outcome> => {
-  await changeQuorum(stepCtx, { authEnabled: step.enabled });
+  await patchQuorumStatus(stepCtx, { authEnabled: step.enabled });
   return DONE;
 };

@@ -3,14 +3,14 @@ import { describe, test } from 'node:test';
 import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import { createTlsProbe } from './tls-probe.ts';
 
-const fault = (reason: EtcdErrorReason, operation = 'status'): EtcdError =>
+const etcdError = (reason: EtcdErrorReason, operation = 'status'): EtcdError =>
   new EtcdError({ reason, operation, url: 'https://10.0.0.1:2379', detail: 'bad certificate', mayHaveHappened: false });
 
 /** Simulates one member. Each call is a reconcile at the given second. */
 const member = () => {
   const probe = createTlsProbe();
   const connections: number[] = [];
-  const pass = (
+  const reconcile = (
     second: number,
     { open, fresh, version = '1' }: { open?: EtcdError; fresh?: EtcdError; version?: string } = {},
   ) =>
@@ -18,41 +18,41 @@ const member = () => {
       connections.push(second);
       if (fresh !== undefined) throw fresh;
     });
-  return { pass, connections };
+  return { pass: reconcile, connections };
 };
 
 describe('the TLS probe', () => {
   test('connects to a healthy member every five minutes, and more often for three minutes after a renewal', async () => {
-    const { pass, connections } = member();
-    for (let second = 0; second <= 1_260; second += 60) await pass(second, { version: second < 720 ? '1' : '2' });
+    const { pass: reconcile, connections } = member();
+    for (let second = 0; second <= 1_260; second += 60) await reconcile(second, { version: second < 720 ? '1' : '2' });
     assert.deepEqual(connections, [300, 600, 720, 780, 840, 900, 1_200]);
   });
 
   test('treats an error response from etcd as a successful handshake', async () => {
-    const { pass } = member();
-    assert.equal(await pass(0, { open: fault('TlsRefused') }), 'bad certificate');
-    assert.equal(await pass(10, { fresh: fault('AuthRequired') }), undefined);
+    const { pass: reconcile } = member();
+    assert.equal(await reconcile(0, { open: etcdError('TlsRefused') }), 'bad certificate');
+    assert.equal(await reconcile(10, { fresh: etcdError('AuthRequired') }), undefined);
   });
 
   test('keeps reporting a failure for a minute while connections are only reset', async () => {
-    const { pass } = member();
-    await pass(0, { open: fault('TlsRefused') });
-    assert.equal(await pass(30, { open: fault('Unreachable') }), 'bad certificate');
-    assert.equal(await pass(60, { open: fault('Unreachable') }), undefined);
+    const { pass: reconcile } = member();
+    await reconcile(0, { open: etcdError('TlsRefused') });
+    assert.equal(await reconcile(30, { open: etcdError('Unreachable') }), 'bad certificate');
+    assert.equal(await reconcile(60, { open: etcdError('Unreachable') }), undefined);
   });
 
   test('reports new connections that get no response for a minute, until one succeeds', async () => {
-    const { pass } = member();
-    await pass(0);
-    assert.equal(await pass(300, { fresh: fault('Timeout') }), undefined);
-    assert.match((await pass(360, { fresh: fault('Unreachable') })) ?? '', /timed out or been reset/);
-    assert.equal(await pass(370), undefined);
+    const { pass: reconcile } = member();
+    await reconcile(0);
+    assert.equal(await reconcile(300, { fresh: etcdError('Timeout') }), undefined);
+    assert.match((await reconcile(360, { fresh: etcdError('Unreachable') })) ?? '', /timed out or been reset/);
+    assert.equal(await reconcile(370), undefined);
   });
 
   test('reports no failure unless a handshake failed', async () => {
-    const { pass } = member();
-    assert.equal(await pass(0, { open: fault('Timeout') }), undefined);
-    assert.equal(await pass(1, { open: fault('TlsRefused', 'dial') }), undefined);
-    assert.equal(await pass(400, { fresh: fault('Timeout') }), undefined);
+    const { pass: reconcile } = member();
+    assert.equal(await reconcile(0, { open: etcdError('Timeout') }), undefined);
+    assert.equal(await reconcile(1, { open: etcdError('TlsRefused', 'dial') }), undefined);
+    assert.equal(await reconcile(400, { fresh: etcdError('Timeout') }), undefined);
   });
 });

@@ -7,11 +7,11 @@ import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import type { TlsCheck } from '../context.ts';
 
 /** The probe interval for a healthy member. */
-const STEADY_MS = 300_000;
+const STEADY_INTERVAL_MS = 300_000;
 /** The probe interval after a failure or a certificate change. */
-const ALERT_MS = 10_000;
+const FAST_INTERVAL_MS = 10_000;
 /** How long the kubelet may take to update a mounted Secret, plus a margin. */
-const DELIVERY_MS = 180_000;
+const SECRET_PROPAGATION_MS = 180_000;
 /**
  * A rejected handshake sometimes appears as a connection reset, so a failure is still reported for this long while
  * results are inconclusive.
@@ -35,9 +35,10 @@ type Result = {
   readonly unansweredSince?: number;
 };
 
-const UNANSWERED = 'new connections have timed out or been reset for a minute, although an existing connection works';
+const NO_RESPONSE_MESSAGE =
+  'new connections have timed out or been reset for a minute, although an existing connection works';
 
-const failureIn = (error: unknown): string | undefined =>
+const handshakeFailure = (error: unknown): string | undefined =>
   // An error from the `dial` operation means that a Secret is missing and no handshake was attempted.
   error instanceof EtcdError && error.reason === 'TlsRefused' && error.operation !== 'dial' ? error.detail : undefined;
 
@@ -50,7 +51,7 @@ export const createTlsProbe = (): TlsProbe => {
   let delivered: { readonly certificate: string | undefined; readonly until: number } | undefined;
 
   const record = ({ container, now }: TlsCheck, error: unknown): string | undefined => {
-    if (isConclusive(error)) results.set(container, { at: now, ...present({ failure: failureIn(error) }) });
+    if (isConclusive(error)) results.set(container, { at: now, ...present({ failure: handshakeFailure(error) }) });
     const result = results.get(container);
     return result !== undefined && now - result.at < UNCONFIRMED_MS ? result.failure : undefined;
   };
@@ -58,21 +59,23 @@ export const createTlsProbe = (): TlsProbe => {
   return async (check, certificate, request) => {
     const { container, now, error } = check;
     if (delivered === undefined || delivered.certificate !== certificate) {
-      delivered = { certificate, until: delivered === undefined ? now : now + DELIVERY_MS };
+      delivered = { certificate, until: delivered === undefined ? now : now + SECRET_PROPAGATION_MS };
     }
-    for (const [id, { at }] of results) if (id !== container && now - at > 2 * STEADY_MS) results.delete(id);
+    for (const [id, { at }] of results) if (id !== container && now - at > 2 * STEADY_INTERVAL_MS) results.delete(id);
     const last = results.get(container);
     // The first request to a container used a new connection, as did any request that failed with a TLS error.
-    if (last === undefined || !isConclusive(error) || failureIn(error) !== undefined) return record(check, error);
-    const isAlert = last.failure !== undefined || last.at < delivered.until;
-    if (now - last.at < (isAlert ? ALERT_MS : STEADY_MS)) return last.failure;
+    if (last === undefined || !isConclusive(error) || handshakeFailure(error) !== undefined)
+      return record(check, error);
+    const isFastInterval = last.failure !== undefined || last.at < delivered.until;
+    if (now - last.at < (isFastInterval ? FAST_INTERVAL_MS : STEADY_INTERVAL_MS)) return last.failure;
     const outcome = await request().then(
       () => undefined,
       (cause: unknown) => cause,
     );
     if (!isConclusive(outcome)) {
       const { unansweredSince = now } = last;
-      const lasting = now - unansweredSince >= UNCONFIRMED_MS ? { at: now, failure: last.failure ?? UNANSWERED } : {};
+      const lasting =
+        now - unansweredSince >= UNCONFIRMED_MS ? { at: now, failure: last.failure ?? NO_RESPONSE_MESSAGE } : {};
       results.set(container, { ...last, unansweredSince, ...lasting });
     }
     return record(check, outcome);

@@ -2,10 +2,10 @@
  * Limits how many clusters run an EtcdDefrag concurrently. Each one occupies a worker until etcd responds, so the same
  * schedule in many namespaces could otherwise take every worker and block all repairs.
  */
-export const createTurns = (most: number): (() => (() => void) | undefined) => {
+export const createConcurrencyLimit = (limit: number): (() => (() => void) | undefined) => {
   let taken = 0;
   return () => {
-    if (taken >= most) return undefined;
+    if (taken >= limit) return undefined;
     taken += 1;
     return () => {
       taken -= 1;

@@ -4,7 +4,7 @@
  */
 
 import { nextDefrag } from '../../core/defragmentation/run.ts';
-import { dueAt, isOver, waitingStatus } from '../../core/defragmentation/waiting.ts';
+import { dueAt, isFinished, waitingStatus } from '../../core/defragmentation/waiting.ts';
 import { isKubeError } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 import { observedDefrag, observedDefrags } from '../observe/defrags.ts';
@@ -45,7 +45,7 @@ export const reconcileDefrag = async (
     const due = dueAt(defrag.status, ttlSecondsAfterFinished);
     if (due === undefined) return undefined;
     if (due > clock.now()) return Math.min(due - clock.now(), MAX_WAIT_MS);
-    if (isOver(defrag.status))
+    if (isFinished(defrag.status))
       await kube.delete({ resource: defragKind, namespace, name }, { uid: defrag.uid, signal });
     return undefined;
   } catch (error) {

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StepContext } from '../writes.ts';
-import { createTurns } from './concurrency-limit.ts';
-import { defragmentAsked } from './member.ts';
+import { createConcurrencyLimit } from './concurrency-limit.ts';
+import { defragmentOnRequest } from './member.ts';
 
 test('limits concurrent defragmentations, because each one occupies a worker', async () => {
-  const answer = Promise.withResolvers<void>();
-  const silent = (): void => {};
+  const response = Promise.withResolvers<void>();
+  const noop = (): void => {};
   const stepCtx = {
     ctx: {
-      takeDefragTurn: createTurns(1),
-      clientFactory: { client: () => ({ defragment: () => answer.promise, status: async () => ({ dbSize: 1n }) }) },
+      acquireDefragPermit: createConcurrencyLimit(1),
+      clientFactory: { client: () => ({ defragment: () => response.promise, status: async () => ({ dbSize: 1n }) }) },
       kube: { mergePatch: async () => ({}) },
-      caches: { defrags: { observe: silent } },
+      caches: { defrags: { observe: noop } },
       clock: { now: () => 0 },
-      log: { info: silent },
-      announce: silent,
+      log: { info: noop },
+      recordEvent: noop,
     },
     observed: {
       namespace: 'team-a',
@@ -25,7 +25,7 @@ test('limits concurrent defragmentations, because each one occupies a worker', a
     signal: new AbortController().signal,
   } as unknown as StepContext;
   const defragment = () =>
-    defragmentAsked(stepCtx, {
+    defragmentOnRequest(stepCtx, {
       do: 'DefragmentAsked',
       defrag: { name: 'weekly', uid: 'd', resourceVersion: '1', generation: 1, createdAt: 0, rule: {}, status: {} },
       target: 'demo-0',
@@ -35,7 +35,7 @@ test('limits concurrent defragmentations, because each one occupies a worker', a
     });
   const first = defragment();
   assert.equal((await defragment()).was, 'early');
-  answer.resolve();
+  response.resolve();
   assert.equal((await first).was, 'done');
   assert.equal((await defragment()).was, 'done');
 });

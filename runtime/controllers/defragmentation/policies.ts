@@ -4,7 +4,7 @@ import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/gene
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type PolicyObserved, planPolicy, zoneIn } from '../../core/defragmentation/policy.ts';
+import { type PolicyObserved, planPolicy, splitTimeZone } from '../../core/defragmentation/policy.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { milliseconds } from '../observe/metadata.ts';
@@ -13,7 +13,7 @@ import { defragKind } from './status.ts';
 
 export const defragPolicyKind = resources.etcddefragpolicies as Resource<EtcdDefragPolicy>;
 
-export type DefragPolicyContext = Pick<ControllerContext, 'kube' | 'clock' | 'announce'> & {
+export type DefragPolicyContext = Pick<ControllerContext, 'kube' | 'clock' | 'recordEvent'> & {
   readonly caches: Pick<ControllerContext['caches'], 'defrags'> & { readonly defragPolicies: Cache<EtcdDefragPolicy> };
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: number) => PolicyObserved['times'];
 };
@@ -22,12 +22,12 @@ export type DefragPolicyContext = Pick<ControllerContext, 'kube' | 'clock' | 'an
 export const policyOf = ({ metadata }: Stored<EtcdDefrag>) =>
   metadata.ownerReferences?.find(({ kind, controller }) => kind === 'EtcdDefragPolicy' && controller === true);
 
-const TAKEN_MS = 60_000;
+const NAME_CONFLICT_RETRY_MS = 60_000;
 
 const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): PolicyObserved => {
   const { metadata, spec, status = {} } = policy;
   const now = ctx.clock.now();
-  const { schedule, timeZone } = zoneIn(spec.schedule);
+  const { schedule, timeZone } = splitTimeZone(spec.schedule);
   return {
     now,
     name: metadata.name,
@@ -48,7 +48,7 @@ const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): Po
   };
 };
 
-const runOf = ({ metadata, spec }: Stored<EtcdDefragPolicy>, name: string): EtcdDefrag => ({
+const buildDefrag = ({ metadata, spec }: Stored<EtcdDefragPolicy>, name: string): EtcdDefrag => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefrag',
   metadata: {
@@ -64,7 +64,7 @@ const runOf = ({ metadata, spec }: Stored<EtcdDefragPolicy>, name: string): Etcd
   },
 });
 
-const record = async (
+const updatePolicyStatus = async (
   ctx: DefragPolicyContext,
   policy: Stored<EtcdDefragPolicy>,
   status: EtcdDefragPolicyStatus,
@@ -75,7 +75,7 @@ const record = async (
   const isActive = ({ type }: { readonly type: string }): boolean => type === 'Active';
   const active = status.conditions?.find(isActive);
   if (active === undefined || active.reason === policy.status?.conditions?.find(isActive)?.reason) return;
-  ctx.announce(
+  ctx.recordEvent(
     { kind: 'EtcdDefragPolicy', name, namespace, uid },
     {
       type: active.reason === 'ScheduleInvalid' ? 'Warning' : 'Normal',
@@ -101,13 +101,13 @@ export const reconcileDefragPolicy = async (
     if (step.do === 'Begin') {
       try {
         caches.defrags.observe(
-          await kube.create(defragKind, runOf(policy, step.name), { signal, fieldManager: FIELD_MANAGER }),
+          await kube.create(defragKind, buildDefrag(policy, step.name), { signal, fieldManager: FIELD_MANAGER }),
         );
       } catch (error) {
         if (!isKubeError(error, 'AlreadyExists')) throw error;
         // Either the cache is stale and the watch event will trigger a reconcile, or a user created an EtcdDefrag with
         // this name.
-        return TAKEN_MS;
+        return NAME_CONFLICT_RETRY_MS;
       }
       return 0;
     }
@@ -117,7 +117,7 @@ export const reconcileDefragPolicy = async (
       }
       return 1_000;
     }
-    if (status !== undefined) await record(ctx, policy, status, signal);
+    if (status !== undefined) await updatePolicyStatus(ctx, policy, status, signal);
   } catch (error) {
     if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;

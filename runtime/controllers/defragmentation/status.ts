@@ -2,7 +2,7 @@
 import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedDefrag } from '../../core/cluster/observed.ts';
-import { isOver } from '../../core/defragmentation/waiting.ts';
+import { isFinished } from '../../core/defragmentation/waiting.ts';
 import { type Resource, resources } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
@@ -10,7 +10,7 @@ import { patchStatus } from '../status-patch.ts';
 export const defragKind = resources.etcddefrags as Resource<EtcdDefrag>;
 
 export const writeDefrag = async (
-  ctx: Pick<ControllerContext, 'kube' | 'caches' | 'log' | 'announce' | 'onDefragEnd'>,
+  ctx: Pick<ControllerContext, 'kube' | 'caches' | 'log' | 'recordEvent' | 'onDefragEnd'>,
   namespace: string,
   { name, uid, resourceVersion, status: before }: ObservedDefrag,
   status: EtcdDefragStatus,
@@ -23,9 +23,9 @@ export const writeDefrag = async (
   if (ready === undefined || phase === before.phase) return;
   const { message = '' } = ready;
   const reason = ready.reason as Reason;
-  if (isOver(status)) ctx.onDefragEnd?.(phase ?? '', reason);
+  if (isFinished(status)) ctx.onDefragEnd?.(phase ?? '', reason);
   ctx.log.info({ defrag: `${namespace}/${name}`, phase, reason, message }, 'defragmentation');
-  ctx.announce(
+  ctx.recordEvent(
     { kind: 'EtcdDefrag', name, namespace, uid },
     { type: phase === 'Failed' ? 'Warning' : 'Normal', reason, message, action: 'Defragment' },
   );

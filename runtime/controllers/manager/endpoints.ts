@@ -4,11 +4,11 @@
  */
 import { createServer, type Server } from 'node:http';
 
-export type Truth = { readonly ok: boolean; readonly why: string };
+export type CheckResult = { readonly ok: boolean; readonly why: string };
 
 export type Endpoints = {
-  readonly livez: () => Truth;
-  readonly readyz: () => Truth;
+  readonly livez: () => CheckResult;
+  readonly readyz: () => CheckResult;
   readonly metrics: () => Promise<{ readonly type: string; readonly text: string }>;
 };
 
@@ -26,12 +26,12 @@ export const serveHealth = ({ livez, readyz }: Endpoints, address: string): Prom
   listen(
     createServer((request, response) => {
       const path = request.url?.split('?')[0];
-      const truth = path === '/livez' || path === '/healthz' ? livez() : path === '/readyz' ? readyz() : undefined;
-      if (truth === undefined) {
+      const result = path === '/livez' || path === '/healthz' ? livez() : path === '/readyz' ? readyz() : undefined;
+      if (result === undefined) {
         response.writeHead(404).end('not found\n');
         return;
       }
-      response.writeHead(truth.ok ? 200 : 503, { 'content-type': 'text/plain' }).end(`${truth.why}\n`);
+      response.writeHead(result.ok ? 200 : 503, { 'content-type': 'text/plain' }).end(`${result.why}\n`);
     }),
     address,
   );

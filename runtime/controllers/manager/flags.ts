@@ -18,7 +18,7 @@ export type Flags = {
   readonly logLevel: string;
 };
 
-const positive = (text: string): number => {
+const parsePositiveInteger = (text: string): number => {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('must be a positive integer');
   return value;
@@ -52,19 +52,19 @@ export const readFlags = (): Flags =>
     .option(
       '--workers <number>',
       'maximum number of clusters reconciled concurrently; one namespace gets at most half of the workers',
-      positive,
+      parsePositiveInteger,
       16,
     )
     .option(
       '--node-patience <seconds>',
       'how long a node may be not ready before its member is replaced',
-      positive,
+      parsePositiveInteger,
       600,
     )
     .option(
       '--memory-node-patience <seconds>',
       'like --node-patience, for in-memory members and for volumes that are being seeded',
-      positive,
+      parsePositiveInteger,
       60,
     )
     .option('--log-level <level>', 'log level: debug, info, warn or error', 'info')

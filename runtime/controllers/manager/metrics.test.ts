@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
-import { countClusters, countRetained, countWaiting, createMetrics } from './metrics.ts';
+import { createMetrics, updateClusterMetrics, updateQueueMetrics, updateRetainedVolumeMetrics } from './metrics.ts';
 
 const now = Date.UTC(2030, 0, 1);
 const quorum = (replicas: number, status: EtcdQuorum['status']): EtcdQuorum =>
@@ -11,10 +11,10 @@ describe('retained volume metrics', () => {
   it('report the count and total size', async () => {
     const metrics = createMetrics();
     const volume = (storage: string) => ({ spec: { resources: { requests: { storage } } } });
-    countRetained(metrics, [volume('1Gi'), volume('512Mi'), {}]);
-    const told = await metrics.registry.metrics();
-    assert.match(told, /^etcd_operator_retained_volumes 3$/m);
-    assert.match(told, /^etcd_operator_retained_volume_bytes 1610612736$/m);
+    updateRetainedVolumeMetrics(metrics, [volume('1Gi'), volume('512Mi'), {}]);
+    const output = await metrics.registry.metrics();
+    assert.match(output, /^etcd_operator_retained_volumes 3$/m);
+    assert.match(output, /^etcd_operator_retained_volume_bytes 1610612736$/m);
   });
 });
 
@@ -42,13 +42,13 @@ describe('cluster metrics', () => {
   ];
   const lines = async (of: readonly EtcdQuorum[]): Promise<string[]> => {
     const metrics = createMetrics();
-    countClusters(metrics, quorums, now);
-    countClusters(metrics, of, now);
+    updateClusterMetrics(metrics, quorums, now);
+    updateClusterMetrics(metrics, of, now);
     return (await metrics.registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
   };
 
   it('are computed from the status of every cluster', async () => {
-    const told = await lines(quorums);
+    const output = await lines(quorums);
     for (const line of [
       'etcd_operator_clusters{phase="Running"} 1',
       'etcd_operator_clusters{phase="Pending"} 1',
@@ -61,14 +61,14 @@ describe('cluster metrics', () => {
       'etcd_operator_oldest_change_seconds 90',
       'etcd_operator_cluster_conditions{type="Degraded",status="True",reason="OutOfMemory"} 1',
     ]) {
-      assert.ok(told.includes(line), `${line}\n${told.join('\n')}`);
+      assert.ok(output.includes(line), `${line}\n${output.join('\n')}`);
     }
   });
 
   it('drop reasons that no cluster reports any more, so that alerts on them resolve', async () => {
-    const told = await lines([]);
-    assert.ok(!told.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), told.join('\n'));
-    assert.ok(told.includes('etcd_operator_oldest_change_seconds 0'));
+    const output = await lines([]);
+    assert.ok(!output.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), output.join('\n'));
+    assert.ok(output.includes('etcd_operator_oldest_change_seconds 0'));
   });
 });
 
@@ -83,14 +83,14 @@ describe('work queue metrics', () => {
       oldestBehindOwnMs: 90_000,
       longestRunningMs: 0,
     });
-    countWaiting(metrics, { snapshots: { stats } });
-    const told = (await metrics.registry.metrics()).split('\n');
+    updateQueueMetrics(metrics, { snapshots: { stats } });
+    const output = (await metrics.registry.metrics()).split('\n');
     for (const line of [
       'etcd_operator_queue_length{queue="snapshots",state="ready"} 7',
       'etcd_operator_queue_oldest_seconds{queue="snapshots",behind="others"} 1.5',
       'etcd_operator_queue_oldest_seconds{queue="snapshots",behind="own"} 90',
     ]) {
-      assert.ok(told.includes(line), line);
+      assert.ok(output.includes(line), line);
     }
   });
 });

@@ -6,7 +6,7 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
-import { amountOf } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
 import { recordedChange } from '../../core/report/changes.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -196,7 +196,7 @@ export const createMetrics = () => {
 };
 
 /** Updates the gauges that aggregate over all clusters. It uses only cached objects, so a scrape sends no requests. */
-export const countClusters = (metrics: Metrics, quorums: readonly EtcdQuorum[], nowMs: number): void => {
+export const updateClusterMetrics = (metrics: Metrics, quorums: readonly EtcdQuorum[], nowMs: number): void => {
   const { clusters, conditions, changesInFlight, members, caChanges } = metrics;
   for (const gauge of [clusters, conditions, changesInFlight, members, caChanges]) gauge.reset();
   let oldest = 0;
@@ -219,14 +219,14 @@ export const countClusters = (metrics: Metrics, quorums: readonly EtcdQuorum[], 
 };
 
 /** Updates the gauges for retained volumes, which consume storage until they are deleted. */
-export const countRetained = (metrics: Metrics, volumes: readonly PersistentVolumeClaim[]): void => {
-  const sizes = volumes.map(({ spec }) => amountOf(spec?.resources?.requests?.storage ?? '0') ?? 0);
+export const updateRetainedVolumeMetrics = (metrics: Metrics, volumes: readonly PersistentVolumeClaim[]): void => {
+  const sizes = volumes.map(({ spec }) => quantityToNumber(spec?.resources?.requests?.storage ?? '0') ?? 0);
   metrics.retainedVolumes.set(volumes.length);
   metrics.retainedBytes.set(sizes.reduce((all, size) => all + size, 0));
 };
 
 /** Updates the gauges for the depth and the longest wait of each work queue. */
-export const countWaiting = (
+export const updateQueueMetrics = (
   { queue: length, queueAge }: Metrics,
   queues: Readonly<Record<string, Pick<WorkQueue, 'stats'>>>,
 ): void => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { Kube } from '../../ports/kube.ts';
-import { ownImage } from './own-image.ts';
+import { readOwnImage } from './own-image.ts';
 
 const kubeWith = (pod: unknown): Pick<Kube, 'get'> => ({ get: async () => pod as never });
 
@@ -13,10 +13,10 @@ test('returns the image of the container named in deploy/, even next to injected
   const [deployment] = parseAllDocuments(manifest).map((document) => document.toJS());
   const { containers } = deployment.spec.template.spec;
   const pod = { spec: { containers: [{ name: 'proxy', image: 'mesh:1' }, ...containers] } };
-  assert.equal(await ownImage(kubeWith(pod), { namespace: 'n', pod: 'p' }), containers[0].image);
+  assert.equal(await readOwnImage(kubeWith(pod), { namespace: 'n', pod: 'p' }), containers[0].image);
 });
 
 test('returns undefined outside a Kubernetes cluster', async () => {
-  assert.equal(await ownImage(kubeWith(undefined), { namespace: 'n', pod: 'gone' }), undefined);
-  assert.equal(await ownImage(kubeWith({}), { namespace: undefined, pod: 'p' }), undefined);
+  assert.equal(await readOwnImage(kubeWith(undefined), { namespace: 'n', pod: 'gone' }), undefined);
+  assert.equal(await readOwnImage(kubeWith({}), { namespace: undefined, pod: 'p' }), undefined);
 });

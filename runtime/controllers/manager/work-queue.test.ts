@@ -4,7 +4,7 @@ import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { createWorkQueue, type WorkOutcome } from './work-queue.ts';
 
 /** Creates a queue whose reconciles are finished manually by the test. */
-const begin = (options: { workers?: number; backOffMs?: (failures: number) => number } = {}) => {
+const setup = (options: { workers?: number; backOffMs?: (failures: number) => number } = {}) => {
   const clock = fakeClock();
   const started: string[] = [];
   const outcomes: WorkOutcome[] = [];
@@ -16,17 +16,17 @@ const begin = (options: { workers?: number; backOffMs?: (failures: number) => nu
     backOffMs: options.backOffMs,
     work: (key) => {
       started.push(`${key}@${clock.elapsed()}`);
-      const pass = Promise.withResolvers<number | undefined>();
-      open.set(key, [...(open.get(key) ?? []), pass]);
-      return pass.promise;
+      const reconcile = Promise.withResolvers<number | undefined>();
+      open.set(key, [...(open.get(key) ?? []), reconcile]);
+      return reconcile.promise;
     },
     onOutcome: (outcome) => outcomes.push(outcome),
   });
   const settle = () => clock.advance(0);
   const running = (key: string): PromiseWithResolvers<number | undefined> => {
-    const pass = open.get(key)?.shift();
-    assert.ok(pass, `no reconcile of ${key} is running`);
-    return pass;
+    const reconcile = open.get(key)?.shift();
+    assert.ok(reconcile, `no reconcile of ${key} is running`);
+    return reconcile;
   };
   return {
     clock,
@@ -47,14 +47,14 @@ const begin = (options: { workers?: number; backOffMs?: (failures: number) => nu
 
 describe('the work queue', () => {
   test('deduplicates a key that is enqueued many times', async () => {
-    const { queue, started, settle } = begin();
+    const { queue, started, settle } = setup();
     for (let n = 0; n < 5; n++) queue.enqueue('a');
     await settle();
     assert.deepEqual(started, ['a@0']);
   });
 
   test('reconciles exactly once more for all enqueues during a reconcile', async () => {
-    const { queue, started, settle, finish } = begin();
+    const { queue, started, settle, finish } = setup();
     queue.enqueue('a');
     await settle();
     queue.enqueue('a');
@@ -68,7 +68,7 @@ describe('the work queue', () => {
   });
 
   test('processes as many keys concurrently as it has workers', async () => {
-    const { queue, started, settle, finish } = begin({ workers: 2 });
+    const { queue, started, settle, finish } = setup({ workers: 2 });
     for (const key of ['a', 'b', 'c', 'd']) queue.enqueue(key);
     await settle();
     assert.deepEqual(started, ['a@0', 'b@0']);
@@ -79,7 +79,7 @@ describe('the work queue', () => {
   });
 
   test('is fair: a key that always requeues goes behind the others', async () => {
-    const { queue, started, settle, finish } = begin({ workers: 1 });
+    const { queue, started, settle, finish } = setup({ workers: 1 });
     for (const key of ['greedy', 'b', 'c']) queue.enqueue(key);
     await settle();
     await finish('greedy', 0);
@@ -89,7 +89,7 @@ describe('the work queue', () => {
   });
 
   test('uses the earliest of several requested times', async () => {
-    const { clock, queue, started } = begin();
+    const { clock, queue, started } = setup();
     queue.enqueue('a', 5000);
     queue.enqueue('a', 1000);
     queue.enqueue('a', 9000);
@@ -101,7 +101,7 @@ describe('the work queue', () => {
   });
 
   test('requeues after the requested delay, or earlier on a change', async () => {
-    const { clock, queue, started, settle, finish } = begin();
+    const { clock, queue, started, settle, finish } = setup();
     queue.enqueue('a');
     await settle();
     await finish('a', 30_000);
@@ -115,17 +115,17 @@ describe('the work queue', () => {
   });
 
   test('backs off exponentially up to a minute, and resets the backoff after a success', async () => {
-    const { clock, queue, started, outcomes, settle, fail, finish } = begin();
+    const { clock, queue, started, outcomes, settle, fail, finish } = setup();
     queue.enqueue('a');
     await settle();
-    const rests: number[] = [];
+    const delays: number[] = [];
     for (let n = 0; n < 9; n++) {
       const at = clock.elapsed();
       await fail('a');
       while (started.length < n + 2) await clock.advance(clock.nextIn() ?? assert.fail('nothing is scheduled'));
-      rests.push(clock.elapsed() - at);
+      delays.push(clock.elapsed() - at);
     }
-    assert.deepEqual(rests, [450, 900, 1800, 3600, 7200, 14_400, 28_800, 54_000, 54_000]);
+    assert.deepEqual(delays, [450, 900, 1800, 3600, 7200, 14_400, 28_800, 54_000, 54_000]);
     assert.equal(outcomes.at(-1)?.failures, 9);
     await finish('a');
     queue.enqueue('a');
@@ -137,7 +137,7 @@ describe('the work queue', () => {
   });
 
   test('rate limits a failed key to one retry a second when it changes', async () => {
-    const { clock, queue, started, settle, fail } = begin({ backOffMs: () => 60_000 });
+    const { clock, queue, started, settle, fail } = setup({ backOffMs: () => 60_000 });
     queue.enqueue('a');
     await settle();
     queue.enqueue('a');
@@ -150,7 +150,7 @@ describe('the work queue', () => {
   });
 
   test('drops a forgotten key even while it is waiting or running, and accepts it again later', async () => {
-    const { clock, queue, started, settle, fail } = begin();
+    const { clock, queue, started, settle, fail } = setup();
     queue.enqueue('waiting', 1000);
     queue.enqueue('running');
     await settle();
@@ -180,7 +180,7 @@ describe('the work queue', () => {
   });
 
   test('reports how long keys wait and run', async () => {
-    const { clock, queue, outcomes, settle, finish } = begin({ workers: 1 });
+    const { clock, queue, outcomes, settle, finish } = setup({ workers: 1 });
     queue.enqueue('a');
     queue.enqueue('b');
     queue.enqueue('c', 60_000);
@@ -207,7 +207,7 @@ describe('the work queue', () => {
   });
 
   test("does not count a key's own reconcile as waiting time for its next one", async () => {
-    const { clock, queue, outcomes, settle, finish } = begin({ workers: 1 });
+    const { clock, queue, outcomes, settle, finish } = setup({ workers: 1 });
     queue.enqueue('team-a/a');
     await settle();
     queue.enqueue('team-a/a');
@@ -226,14 +226,14 @@ describe('the work queue', () => {
 
   test('stops by aborting the running reconciles and waiting for them', async () => {
     const clock = fakeClock();
-    const told: string[] = [];
+    const aborted: string[] = [];
     const queue = createWorkQueue({
       workers: 1,
       clock,
       work: (key, signal) =>
         new Promise((resolve) => {
           signal.addEventListener('abort', () => {
-            told.push(key);
+            aborted.push(key);
             resolve(0);
           });
         }),
@@ -243,16 +243,16 @@ describe('the work queue', () => {
     queue.enqueue('c', 10);
     await clock.advance(0);
     await queue.stop();
-    assert.deepEqual(told, ['a']);
+    assert.deepEqual(aborted, ['a']);
     queue.enqueue('d');
     await clock.advance(1000);
-    assert.deepEqual(told, ['a'], 'nothing starts after stopping');
+    assert.deepEqual(aborted, ['a'], 'nothing starts after stopping');
   });
 
   test('handles a thousand keys without losing one or processing one concurrently', async () => {
     const clock = fakeClock();
     const busy = new Set<string>();
-    const passes = new Map<string, number>();
+    const reconciles = new Map<string, number>();
     const queue = createWorkQueue({
       workers: 7,
       clock,
@@ -261,14 +261,14 @@ describe('the work queue', () => {
         busy.add(key);
         await Promise.resolve();
         busy.delete(key);
-        const count = (passes.get(key) ?? 0) + 1;
-        passes.set(key, count);
+        const count = (reconciles.get(key) ?? 0) + 1;
+        reconciles.set(key, count);
         return count < 3 ? 10 : undefined;
       },
     });
     for (let n = 0; n < 1000; n++) queue.enqueue(`k${n}`);
     await clock.advance(1000);
-    assert.equal(passes.size, 1000);
-    assert.ok([...passes.values()].every((count) => count === 3));
+    assert.equal(reconciles.size, 1000);
+    assert.ok([...reconciles.values()].every((count) => count === 3));
   });
 });

@@ -54,7 +54,7 @@ export type WorkQueue = {
     longestRunningMs: number;
   };
   /** The number of busy workers per namespace. */
-  workersOf(): Readonly<Record<string, number>>;
+  workersByNamespace(): Readonly<Record<string, number>>;
   /** Stops accepting keys and aborts the running reconciles. Resolves when all of them have returned. */
   stop(): Promise<void>;
 };
@@ -63,14 +63,14 @@ export type WorkQueue = {
  * The minimum delay after a failed reconcile, even if the key is enqueued again. The failing reconcile may have caused
  * that change itself, and would otherwise run in a hot loop.
  */
-const MIN_REST_MS = 1000;
-const CAP_MS = 60_000;
+const MIN_RETRY_DELAY_MS = 1000;
+const MAX_BACKOFF_MS = 60_000;
 
 type Item = {
   key: string;
   failures: number;
   /** The earliest time for the next reconcile after a failure. */
-  restUntil: number;
+  notBefore: number;
   /** When the next reconcile is due, or undefined if none is scheduled. */
   dueAt: number | undefined;
   cancelTimer: (() => void) | undefined;
@@ -86,7 +86,8 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
   const { clock, work, workers } = options;
   const random = options.random ?? Math.random;
   const backOffMs =
-    options.backOffMs ?? ((failures: number) => Math.min(CAP_MS, 500 * 2 ** (failures - 1)) * (0.8 + 0.2 * random()));
+    options.backOffMs ??
+    ((failures: number) => Math.min(MAX_BACKOFF_MS, 500 * 2 ** (failures - 1)) * (0.8 + 0.2 * random()));
   const items = new Map<string, Item>();
   /** Holds the items that are due. A requeued key goes to the back, so no key starves. */
   const shares = createWorkerShares<Item>(workers);
@@ -130,17 +131,17 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     const ended = clock.elapsed();
     item.runningSince = undefined;
     running.delete(item);
-    shares.giveBack(item);
+    shares.release(item);
     // Do not count the key's own reconcile as time spent waiting for a worker.
     if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, ended);
     if (failed && !item.forgotten) {
       item.failures += 1;
       requeueAfterMs = backOffMs(item.failures, error);
-      item.restUntil = ended + Math.min(requeueAfterMs, MIN_REST_MS);
-      if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, item.restUntil);
+      item.notBefore = ended + Math.min(requeueAfterMs, MIN_RETRY_DELAY_MS);
+      if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, item.notBefore);
     } else {
       item.failures = 0;
-      item.restUntil = 0;
+      item.notBefore = 0;
     }
     if (requeueAfterMs !== undefined && !item.forgotten) {
       const dueAt = ended + requeueAfterMs;
@@ -179,7 +180,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
         item = {
           key,
           failures: 0,
-          restUntil: 0,
+          notBefore: 0,
           dueAt: undefined,
           cancelTimer: undefined,
           runningSince: undefined,
@@ -188,7 +189,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
         items.set(key, item);
       }
       item.forgotten = false;
-      schedule(item, Math.max(clock.elapsed() + Math.max(0, afterMs), item.restUntil));
+      schedule(item, Math.max(clock.elapsed() + Math.max(0, afterMs), item.notBefore));
     },
 
     forget: (key) => {
@@ -220,7 +221,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
       };
     },
 
-    workersOf: () =>
+    workersByNamespace: () =>
       Object.fromEntries(
         shares.list().flatMap(({ namespace, workers: held }) => (held === 0 ? [] : [[namespace, held]])),
       ),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { pause } from '../../ports/clock.ts';
+import { sleep } from '../../ports/clock.ts';
 import { createWorkQueue } from './work-queue.ts';
 
 const SLOW_MS = 60_000;
@@ -10,7 +10,7 @@ const SLOW_MS = 60_000;
  * Creates a queue in which reconciles in namespaces starting with `slow` take a minute and requeue immediately. All
  * others are instant.
  */
-const begin = (workers: number) => {
+const setup = (workers: number) => {
   const clock = fakeClock();
   const started: { readonly key: string; readonly at: number }[] = [];
   const queue = createWorkQueue({
@@ -19,7 +19,7 @@ const begin = (workers: number) => {
     work: async (key, signal) => {
       started.push({ key, at: clock.elapsed() });
       if (!key.startsWith('slow')) return undefined;
-      await pause(clock, SLOW_MS, signal);
+      await sleep(clock, SLOW_MS, signal);
       return 0;
     },
   });
@@ -31,7 +31,7 @@ const begin = (workers: number) => {
 
 describe('fair sharing of workers between namespaces', () => {
   test('200 slow clusters that always requeue never delay a cluster in another namespace', async () => {
-    const { clock, queue, started, fill } = begin(8);
+    const { clock, queue, started, fill } = setup(8);
     fill('slow', 200);
     for (let n = 0; n < 50; n += 1) {
       await clock.advance(7_000);
@@ -46,7 +46,7 @@ describe('fair sharing of workers between namespaces', () => {
   test('a single namespace gets half of the workers, rounded up', async () => {
     const held: number[] = [];
     for (let workers = 1; workers <= 8; workers += 1) {
-      const { clock, queue, fill } = begin(workers);
+      const { clock, queue, fill } = setup(workers);
       fill('slow', 20);
       await clock.advance(0);
       held.push(queue.stats().running);
@@ -55,7 +55,7 @@ describe('fair sharing of workers between namespaces', () => {
   });
 
   test('if slow namespaces occupy all workers, a quiet one runs right after those that were already waiting', async () => {
-    const { clock, queue, started, fill } = begin(4);
+    const { clock, queue, started, fill } = setup(4);
     for (let n = 0; n < 10; n += 1) fill(`slow-${n}`, 20);
     await clock.advance(10 * SLOW_MS + 1);
     assert.equal(queue.stats().running, 4);
@@ -67,7 +67,7 @@ describe('fair sharing of workers between namespaces', () => {
   });
 
   test('namespaces are served round-robin, regardless of their number of clusters', async () => {
-    const { clock, started, fill } = begin(1);
+    const { clock, started, fill } = setup(1);
     fill('slow-a', 30);
     fill('slow-b', 1);
     fill('slow-c', 3);
@@ -79,16 +79,16 @@ describe('fair sharing of workers between namespaces', () => {
   });
 
   test('reports whether a cluster is waiting behind its own namespace or behind others', async () => {
-    const { clock, queue, fill } = begin(2);
+    const { clock, queue, fill } = setup(2);
     fill('slow-a', 3);
     await clock.advance(1_000);
-    assert.deepEqual(queue.workersOf(), { 'slow-a': 1 });
+    assert.deepEqual(queue.workersByNamespace(), { 'slow-a': 1 });
     assert.equal(queue.stats().oldestBehindOwnMs, 1_000);
     assert.equal(queue.stats().oldestBehindOthersMs, 0);
     fill('slow-b', 1);
     fill('slow-c', 1);
     await clock.advance(500);
-    assert.deepEqual(queue.workersOf(), { 'slow-a': 1, 'slow-b': 1 });
+    assert.deepEqual(queue.workersByNamespace(), { 'slow-a': 1, 'slow-b': 1 });
     assert.equal(queue.stats().oldestBehindOwnMs, 1_500);
     assert.equal(queue.stats().oldestBehindOthersMs, 500);
   });

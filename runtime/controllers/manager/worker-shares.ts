@@ -12,7 +12,7 @@ export type WorkerShares<Item> = {
   /** Dequeues the next item and reserves a worker for it. Returns undefined if nothing may start now. */
   take(): Item | undefined;
   /** Releases an item's worker. Must be called when its reconcile has finished. */
-  giveBack(item: Item): void;
+  release(item: Item): void;
   /** Lists the namespaces that have waiting or running items. */
   list(): readonly Share<Item>[];
   clear(): void;
@@ -62,7 +62,7 @@ export const createWorkerShares = <Item extends { readonly key: string }>(worker
       free -= 1;
       return item;
     },
-    giveBack: (item) => {
+    release: (item) => {
       const share = shares.get(namespaceOf(item));
       if (share === undefined) return;
       share.workers -= 1;

@@ -4,14 +4,14 @@
  */
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { resources } from '../../ports/kube.ts';
-import { ASKED_TO_GO, changeQuorum, DONE, deleteAll, type Outcome, type StepContext } from '../writes.ts';
+import { DELETION_REQUESTED, DONE, deleteAll, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
 
 export const recordAttempt = async (stepCtx: StepContext, step: StepOf<'RecordAttempt'>): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
-  const members = step.members.map((name) => ({ name, incarnation: ctx.drawToken() }));
+  const members = step.members.map((name) => ({ name, incarnation: ctx.generateToken() }));
   const uid = decision.clusterState.quorum?.controllerUID ?? decision.clusterState.quorum?.uid ?? '';
   const startedAt = new Date(observed.now).toISOString();
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     phase: 'Bootstrapping',
     bootstrap: { attempt: step.attempt, token: `${uid}-${step.attempt}`, members, startedAt },
   });
@@ -20,17 +20,17 @@ export const recordAttempt = async (stepCtx: StepContext, step: StepOf<'RecordAt
 
 export const abandonAttempt = async (stepCtx: StepContext, step: StepOf<'AbandonAttempt'>): Promise<Outcome> => {
   const bootstrap = stepCtx.decision.clusterState.quorum?.status.bootstrap;
-  if (bootstrap !== undefined) await changeQuorum(stepCtx, { bootstrap: { ...bootstrap, abandoned: step.why } });
+  if (bootstrap !== undefined) await patchQuorumStatus(stepCtx, { bootstrap: { ...bootstrap, abandoned: step.why } });
   return DONE;
 };
 
 export const clearAttempt = async (stepCtx: StepContext, step: StepOf<'ClearAttempt'>): Promise<Outcome> => {
   await deleteAll(stepCtx, resources.pods, step.pods);
   await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };
 
 export const recordClusterID = async (stepCtx: StepContext, step: StepOf<'RecordClusterID'>): Promise<Outcome> => {
-  await changeQuorum(stepCtx, { clusterID: step.clusterID });
+  await patchQuorumStatus(stepCtx, { clusterID: step.clusterID });
   return DONE;
 };

@@ -4,15 +4,24 @@ import { LABELS, MEMBER_FINALIZER } from '../../../api/names.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { isKubeError, type KubeObject, resources, type Stored } from '../../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from '../context.ts';
-import { ASKED_TO_GO, DONE, deleteAll, deleteObject, keep, type Outcome, retain, type StepContext } from '../writes.ts';
+import {
+  DELETION_REQUESTED,
+  DONE,
+  deleteAll,
+  deleteObject,
+  type Outcome,
+  retainVolume,
+  type StepContext,
+  updateCache,
+} from '../writes.ts';
 
-const dropFinalizer = async ({ ctx, observed, signal }: StepContext, member: ObjectName): Promise<void> => {
+const removeFinalizer = async ({ ctx, observed, signal }: StepContext, member: ObjectName): Promise<void> => {
   const ref = { resource: kinds.members, namespace: observed.namespace, name: member.name };
   const stored = await ctx.kube.get<EtcdMember>(ref, { signal });
   if (stored === undefined || stored.metadata.uid !== member.uid) return;
   const finalizers = (stored.metadata.finalizers ?? []).filter((name) => name !== MEMBER_FINALIZER);
   try {
-    keep(
+    updateCache(
       ctx.caches.members,
       await ctx.kube.mergePatch<EtcdMember>(
         ref,
@@ -25,8 +34,8 @@ const dropFinalizer = async ({ ctx, observed, signal }: StepContext, member: Obj
   }
 };
 
-export const letGo = async (stepCtx: StepContext, step: StepOf<'LetGo'>): Promise<Outcome> => {
-  for (const member of step.members) await dropFinalizer(stepCtx, member);
+export const removeFinalizers = async (stepCtx: StepContext, step: StepOf<'LetGo'>): Promise<Outcome> => {
+  for (const member of step.members) await removeFinalizer(stepCtx, member);
   return DONE;
 };
 
@@ -37,14 +46,14 @@ export const letGo = async (stepCtx: StepContext, step: StepOf<'LetGo'>): Promis
 const releaseMember = async (stepCtx: StepContext, member: StepOf<'Teardown'>['release'][number]): Promise<void> => {
   const { ctx, observed, signal } = stepCtx;
   const labelSelector = `${LABELS.cluster}=${observed.cluster},${LABELS.member}=${member.name}`;
-  const left = await Promise.all([
+  const remaining = await Promise.all([
     ctx.kube.list(resources.pods, { namespace: observed.namespace, labelSelector, signal }),
     ctx.kube.list(resources.persistentvolumeclaims, { namespace: observed.namespace, labelSelector, signal }),
   ]);
   const isLeftOnLostNode = ({ metadata: { uid, deletionTimestamp } }: Stored<KubeObject>): boolean =>
     deletionTimestamp !== undefined && member.behind.includes(uid);
-  if (!left.every(({ items }) => items.every(isLeftOnLostNode))) return;
-  await dropFinalizer(stepCtx, member);
+  if (!remaining.every(({ items }) => items.every(isLeftOnLostNode))) return;
+  await removeFinalizer(stepCtx, member);
 };
 
 export const teardown = async (stepCtx: StepContext, step: StepOf<'Teardown'>): Promise<Outcome> => {
@@ -53,10 +62,10 @@ export const teardown = async (stepCtx: StepContext, step: StepOf<'Teardown'>): 
     step.volumes.map((volume) =>
       volume.retain === undefined
         ? deleteObject(stepCtx, resources.persistentvolumeclaims, volume)
-        : retain(stepCtx, volume, volume.retain),
+        : retainVolume(stepCtx, volume, volume.retain),
     ),
   );
   if (step.budget !== undefined) await deleteObject(stepCtx, resources.poddisruptionbudgets, step.budget);
   for (const member of step.release) await releaseMember(stepCtx, member);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };

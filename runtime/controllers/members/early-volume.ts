@@ -3,29 +3,29 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { earlyVolume, placeholderPod, USED } from '../../core/pods/placeholder.ts';
 import { KubeError, resources } from '../../ports/kube.ts';
-import { createOnce, DONE, deleteAll, type Outcome, patchVolume, type StepContext } from '../writes.ts';
+import { createIfAbsent, DONE, deleteAll, type Outcome, patchVolume, type StepContext } from '../writes.ts';
 
-export const makeVolumeEarly = async (stepCtx: StepContext, step: StepOf<'MakeVolumeEarly'>): Promise<Outcome> => {
+export const provisionVolumeEarly = async (stepCtx: StepContext, step: StepOf<'MakeVolumeEarly'>): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
   const member = ctx.caches.members.get(observed.namespace, step.member);
   if (member === undefined) return DONE;
-  const of = {
+  const incarnation = {
     namespace: observed.namespace,
     member: step.member,
     spec: member.spec,
-    token: ctx.drawToken(),
+    token: ctx.generateToken(),
     clusterUID: decision.clusterState.quorum?.controllerUID,
   };
-  const volume = earlyVolume(of);
+  const volume = earlyVolume(incarnation);
   if (volume === undefined) return DONE;
   try {
-    await createOnce(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
-    await createOnce(stepCtx, resources.pods, ctx.caches.pods, placeholderPod(of));
+    await createIfAbsent(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
+    await createIfAbsent(stepCtx, resources.pods, ctx.caches.pods, placeholderPod(incarnation));
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     // This step is only an optimization. If the error persists, it is reported on the EtcdCluster when the member is
     // added.
-    ctx.failedEarly.set(member, ctx.clock.now());
+    ctx.earlyVolumeFailedAt.set(member, ctx.clock.now());
     ctx.log.info(
       { namespace: observed.namespace, member: step.member, why: error.message },
       'failed to provision volume early',
@@ -35,7 +35,7 @@ export const makeVolumeEarly = async (stepCtx: StepContext, step: StepOf<'MakeVo
 };
 
 /** Annotates the early volume with this name as used. Returns false if there is none. */
-export const takeEarlyVolume = async (stepCtx: StepContext, name: string): Promise<boolean> => {
+export const useEarlyVolume = async (stepCtx: StepContext, name: string): Promise<boolean> => {
   const volume = stepCtx.observed.early?.volumes.find((one) => one.name === name);
   return (
     volume !== undefined && (await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.madeEarly]: USED } }))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StepContext } from '../writes.ts';
-import { forgetRecord } from './identity.ts';
+import { clearQuorumStatus } from './identity.ts';
 
 test('keeps the status of a returning cluster if the API server has volumes that are missing from the cache', async () => {
   const stepCtx = {
@@ -11,5 +11,5 @@ test('keeps the status of a returning cluster if the API server has volumes that
     decision: { clusterState: { quorum: { status: { returning: { members: ['demo-0'] } } } } },
     signal: new AbortController().signal,
   } as unknown as StepContext;
-  assert.equal((await forgetRecord(stepCtx)).was, 'early');
+  assert.equal((await clearQuorumStatus(stepCtx)).was, 'early');
 });

@@ -6,24 +6,24 @@ import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
-import { isStanding } from '../../core/pods/member-predicates.ts';
+import { hasPodOrVolume } from '../../core/pods/member-predicates.ts';
 import { memberStatus } from '../../core/report/member-report.ts';
 import { resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
-  claimSlot,
+  DELETION_REQUESTED,
   DONE,
   deleteObject,
-  keep,
   type Outcome,
   patchPod,
+  patchQuorumStatus,
   patchVolume,
-  raiseFloor,
+  raiseRevisionFloor,
+  reserveSlot,
   type StepContext,
-  writeMember,
-  writeQuorum,
+  updateCache,
+  writeMemberStatus,
+  writeQuorumStatus,
 } from '../writes.ts';
 
 export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'>): Promise<Outcome> => {
@@ -36,9 +36,13 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
   for (const slot of stepCtx.decision.clusterState.slots) {
     const { member, incarnation } = slot;
     if (member.deleting) continue;
-    if (member.finalized) await claimSlot(stepCtx, member, member.spec.resourceRefs ?? []);
-    else if (incarnation !== undefined && isStanding(slot)) {
-      await claimSlot(stepCtx, member, incarnationRefs({ member: member.name, token: incarnation, spec: member.spec }));
+    if (member.finalized) await reserveSlot(stepCtx, member, member.spec.resourceRefs ?? []);
+    else if (incarnation !== undefined && hasPodOrVolume(slot)) {
+      await reserveSlot(
+        stepCtx,
+        member,
+        incarnationRefs({ member: member.name, token: incarnation, spec: member.spec }),
+      );
     }
   }
   for (const volume of observed.members.flatMap((member) => member.volumes)) {
@@ -46,7 +50,7 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
     await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.clusterUID]: clusterUID } });
   }
   if (observed.budget !== undefined && observed.budget.controllerUID !== clusterUID) {
-    keep(
+    updateCache(
       ctx.caches.budgets,
       await ctx.kube.mergePatch<PodDisruptionBudget>(
         { resource: resources.poddisruptionbudgets, namespace: observed.namespace, name: observed.cluster },
@@ -55,11 +59,11 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
       ),
     );
   }
-  await changeQuorum(stepCtx, { clusterUID });
+  await patchQuorumStatus(stepCtx, { clusterUID });
   return DONE;
 };
 
-export const forgetRecord = async (stepCtx: StepContext): Promise<Outcome> => {
+export const clearQuorumStatus = async (stepCtx: StepContext): Promise<Outcome> => {
   const { ctx, observed, signal, decision } = stepCtx;
   if (decision.clusterState.quorum?.status.returning !== undefined) {
     // A previous leader may already have reattached the volumes. Acting on a stale cache would bootstrap a second
@@ -70,7 +74,7 @@ export const forgetRecord = async (stepCtx: StepContext): Promise<Outcome> => {
     if (items.length > 0)
       return { was: 'early', recheckMs: 1_000, why: 'the cache does not have the reattached volumes yet' };
   }
-  await writeQuorum(stepCtx, {});
+  await writeQuorumStatus(stepCtx, {});
   return DONE;
 };
 
@@ -90,7 +94,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
     const floor = volume.revisionFloor ?? 0n;
     // Record the identity on the volume before the member serves clients, or it could later be started on an empty
     // volume.
-    const noted = await patchVolume(stepCtx, volume, {
+    const annotated = await patchVolume(stepCtx, volume, {
       annotations: {
         [ANNOTATIONS.clusterID]: pod.clusterID,
         [ANNOTATIONS.memberID]: pod.memberID,
@@ -98,7 +102,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
         ...(clusterUID === undefined ? {} : { [ANNOTATIONS.clusterUID]: clusterUID }),
       },
     });
-    if (!noted) return;
+    if (!annotated) return;
   }
   await patchPod(stepCtx, pod, {
     labels: { [LABELS.role]: ROLE_VOTER },
@@ -114,7 +118,7 @@ export const openToClients = async (stepCtx: StepContext, step: StepOf<'OpenToCl
 export const closeToClients = async (stepCtx: StepContext, step: StepOf<'CloseToClients'>): Promise<Outcome> => {
   const metadata = { labels: { [LABELS.role]: null }, annotations: { [ANNOTATIONS.verifiedContainer]: null } };
   await Promise.all(step.pods.map((pod) => patchPod(stepCtx, pod, metadata)));
-  await Promise.all(step.pods.map((pod) => raiseFloor(stepCtx, pod.name)));
+  await Promise.all(step.pods.map((pod) => raiseRevisionFloor(stepCtx, pod.name)));
   return DONE;
 };
 
@@ -139,7 +143,7 @@ export const stopWrongData = async (stepCtx: StepContext, step: StepOf<'StopWron
   // on this volume.
   const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);
   const status = slot === undefined ? undefined : memberStatus(clusterState, slot);
-  if (status !== undefined) await writeMember(stepCtx, step.member, status);
+  if (status !== undefined) await writeMemberStatus(stepCtx, step.member, status);
   await deleteObject(stepCtx, resources.pods, step.pod);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };

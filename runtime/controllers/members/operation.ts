@@ -5,24 +5,28 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
 import type { BeginOperation, StepOf } from '../../core/cluster/steps.ts';
-import { afterEnd, type EndOperation, emptiedStatus, isEmptied } from '../../core/members/ending.ts';
+import { type EndOperation, emptiedStatus, isEmptied, observedAfterEnd } from '../../core/members/end-operation.ts';
 import { withRepair } from '../../core/repair/repair-budget.ts';
 import { resources } from '../../ports/kube.ts';
-import { callInTurn, provenClients } from '../member-calls.ts';
+import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
+  DELETION_REQUESTED,
   DONE,
   deleteAll,
   type Outcome,
+  patchQuorumStatus,
   patchVolume,
-  retain,
+  retainVolume,
   type StepContext,
-  writeMember,
+  writeMemberStatus,
 } from '../writes.ts';
-import { forgetRequest } from './repair-budget.ts';
+import { clearRequestAnnotation } from './repair-budget.ts';
 
-const begun = ({ ctx, observed }: StepContext, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
+const buildOperationStatus = (
+  { ctx, observed }: StepContext,
+  s: ClusterState,
+  step: BeginOperation,
+): Partial<EtcdQuorumStatus> => ({
   operation: {
     id: randomUUID(),
     kind: step.kind,
@@ -31,19 +35,19 @@ const begun = ({ ctx, observed }: StepContext, s: ClusterState, step: BeginOpera
     since: new Date(observed.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? ctx.drawToken() } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? ctx.generateToken() } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
 
 export const beginOperation = async (stepCtx: StepContext, step: BeginOperation): Promise<Outcome> => {
-  await changeQuorum(stepCtx, begun(stepCtx, stepCtx.decision.clusterState, step));
+  await patchQuorumStatus(stepCtx, buildOperationStatus(stepCtx, stepCtx.decision.clusterState, step));
   return DONE;
 };
 
 export const addLearner = async (stepCtx: StepContext, step: StepOf<'AddLearner'>): Promise<Outcome> =>
-  callInTurn(
-    provenClients(stepCtx),
+  callFirstAccepting(
+    verifiedClients(stepCtx),
     // The new member's ID is not recorded in the operation. After a crash, the next reconcile finds it in etcd's member
     // list by its peer URL.
     (client) => client.memberAddLearner([step.peerURL], { signal: stepCtx.signal }),
@@ -52,8 +56,8 @@ export const addLearner = async (stepCtx: StepContext, step: StepOf<'AddLearner'
   );
 
 export const promote = async (stepCtx: StepContext, { target, memberID }: StepOf<'Promote'>): Promise<Outcome> => {
-  const outcome = await callInTurn(
-    provenClients(stepCtx, memberID),
+  const outcome = await callFirstAccepting(
+    verifiedClients(stepCtx, memberID),
     (client) => client.memberPromote(memberID, { signal: stepCtx.signal }),
     'NotALearner',
   );
@@ -72,16 +76,16 @@ export const promote = async (stepCtx: StepContext, { target, memberID }: StepOf
 export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'>): Promise<Outcome> => {
   // etcd accepts no writes during a leadership transfer, so clear the request first to keep a failing transfer from
   // being retried forever.
-  if (step.askedBy !== undefined) await forgetRequest(stepCtx, step.askedBy, 'lead');
+  if (step.askedBy !== undefined) await clearRequestAnnotation(stepCtx, step.askedBy, 'lead');
   if (step.from === step.to) return DONE;
-  return callInTurn(provenClients(stepCtx).slice(0, 1), (client) =>
+  return callFirstAccepting(verifiedClients(stepCtx).slice(0, 1), (client) =>
     client.moveLeader(step.to, { signal: stepCtx.signal }),
   );
 };
 
 export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> =>
-  callInTurn(
-    provenClients(stepCtx, memberID),
+  callFirstAccepting(
+    verifiedClients(stepCtx, memberID),
     (client) => client.memberRemove(memberID, { signal: stepCtx.signal }),
     'MemberNotFound',
   );
@@ -90,16 +94,18 @@ export const commitEntry = async (stepCtx: StepContext, step: StepOf<'CommitEntr
   const { ctx, signal } = stepCtx;
   const now = ctx.clock.now();
   for (const { container } of step.silent) {
-    ctx.silent.set(container, { written: (ctx.silent.get(container)?.written ?? 0) + 1, lastAt: now });
+    ctx.unresponsive.set(container, { written: (ctx.unresponsive.get(container)?.written ?? 0) + 1, lastAt: now });
   }
-  return callInTurn(provenClients(stepCtx), (client) => client.memberUpdate(step.memberID, step.peerURLs, { signal }));
+  return callFirstAccepting(verifiedClients(stepCtx), (client) =>
+    client.memberUpdate(step.memberID, step.peerURLs, { signal }),
+  );
 };
 
 export const retire = async (stepCtx: StepContext, step: StepOf<'Retire'>): Promise<Outcome> => {
   await deleteAll(stepCtx, resources.pods, step.pods);
-  if (step.keep === true) await Promise.all(step.volumes.map((volume) => retain(stepCtx, volume)));
+  if (step.keep === true) await Promise.all(step.volumes.map((volume) => retainVolume(stepCtx, volume)));
   else await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };
 
 /**
@@ -113,9 +119,13 @@ export const endOperation = async (stepCtx: StepContext, step: EndOperation): Pr
   await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
   const member = observed.members.find(({ name }) => name === step.target);
   if (member !== undefined && isEmptied(step)) {
-    await writeMember(stepCtx, member, emptiedStatus(member, step.outcome, observed.now));
+    await writeMemberStatus(stepCtx, member, emptiedStatus(member, step.outcome, observed.now));
   }
-  const after = classify(afterEnd(observed, step));
-  await changeQuorum(stepCtx, step.next === undefined ? {} : begun(stepCtx, after, step.next), after);
+  const after = classify(observedAfterEnd(observed, step));
+  await patchQuorumStatus(
+    stepCtx,
+    step.next === undefined ? {} : buildOperationStatus(stepCtx, after, step.next),
+    after,
+  );
   return DONE;
 };

@@ -6,16 +6,16 @@ import type { ObjectName } from '../../core/cluster/steps.ts';
 import { withRepair } from '../../core/repair/repair-budget.ts';
 import { isKubeError } from '../../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from '../context.ts';
-import { changeQuorum, keep, type StepContext } from '../writes.ts';
+import { patchQuorumStatus, type StepContext, updateCache } from '../writes.ts';
 
 /** Removes a user's request annotation, because each request applies only once. */
-export const forgetRequest = async (
+export const clearRequestAnnotation = async (
   { ctx, observed, signal }: StepContext,
   member: ObjectName,
   request: 'retry' | 'lead',
 ): Promise<void> => {
   try {
-    keep(
+    updateCache(
       ctx.caches.members,
       await ctx.kube.mergePatch<EtcdMember>(
         { resource: kinds.members, namespace: observed.namespace, name: member.name },
@@ -34,7 +34,7 @@ export const countRepair = async (
 ): Promise<void> => {
   if (repair === undefined) return;
   const member = stepCtx.observed.members.find(({ name }) => name === repair.member);
-  await changeQuorum(stepCtx, { repairs: withRepair(stepCtx.decision.clusterState, repair.member, repair.cause) });
+  await patchQuorumStatus(stepCtx, { repairs: withRepair(stepCtx.decision.clusterState, repair.member, repair.cause) });
   // The annotation allows one repair, so leaving it in place would remove the limit.
-  if (member?.retry === true) await forgetRequest(stepCtx, member, 'retry');
+  if (member?.retry === true) await clearRequestAnnotation(stepCtx, member, 'retry');
 };

@@ -9,32 +9,32 @@ import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
 import { restartHash, templateHash } from '../template-hash.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
-  claimSlot,
-  createOnce,
+  createIfAbsent,
+  DELETION_REQUESTED,
   DONE,
   deletePods,
   type Outcome,
-  raiseFloor,
+  patchQuorumStatus,
+  raiseRevisionFloor,
+  reserveSlot,
   type StepContext,
 } from '../writes.ts';
-import { takeEarlyVolume } from './early-volume.ts';
-import { countRepair, forgetRequest } from './repair-budget.ts';
+import { useEarlyVolume } from './early-volume.ts';
+import { clearRequestAnnotation, countRepair } from './repair-budget.ts';
 
-const startMember = async (stepCtx: StepContext, place: Placement): Promise<Cause | undefined> => {
+const startMember = async (stepCtx: StepContext, placement: Placement): Promise<Cause | undefined> => {
   const { ctx, observed, decision } = stepCtx;
-  const member = observed.members.find(({ uid }) => uid === place.member.uid);
+  const member = observed.members.find(({ uid }) => uid === placement.member.uid);
   if (member === undefined) return undefined;
-  const { fill } = place;
+  const { fill } = placement;
   if (fill !== undefined && ctx.agentImage === undefined) return agentImageUnknown;
-  const self = { namespace: observed.namespace, member: member.name, spec: member.spec, token: place.incarnation };
-  const of: Incarnation = {
+  const self = { namespace: observed.namespace, member: member.name, spec: member.spec, token: placement.incarnation };
+  const incarnation: Incarnation = {
     ...self,
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
-    config: place.config,
-    ...present({ trust: place.trust }),
+    config: placement.config,
+    ...present({ trust: placement.trust }),
     clusterUID: decision.clusterState.quorum?.controllerUID,
     ...(fill === undefined
       ? {}
@@ -47,34 +47,35 @@ const startMember = async (stepCtx: StepContext, place: Placement): Promise<Caus
           }),
         }),
   };
-  const name = incarnationName(member.name, place.incarnation);
-  await raiseFloor(stepCtx, name);
-  if (!member.finalized || member.claimedPod !== name) await claimSlot(stepCtx, place.member, incarnationRefs(of));
-  let volumeMade = !place.makeVolume;
+  const name = incarnationName(member.name, placement.incarnation);
+  await raiseRevisionFloor(stepCtx, name);
+  if (!member.finalized || member.claimedPod !== name)
+    await reserveSlot(stepCtx, placement.member, incarnationRefs(incarnation));
+  let volumeCreated = !placement.createVolume;
   try {
-    const volume = memberVolume(of);
-    if (place.makeVolume && volume !== undefined) {
-      if (!(await takeEarlyVolume(stepCtx, name)))
-        await createOnce(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
-      volumeMade = true;
+    const volume = memberVolume(incarnation);
+    if (placement.createVolume && volume !== undefined) {
+      if (!(await useEarlyVolume(stepCtx, name)))
+        await createIfAbsent(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
+      volumeCreated = true;
     }
-    await createOnce(stepCtx, resources.pods, ctx.caches.pods, memberPod(of));
+    await createIfAbsent(stepCtx, resources.pods, ctx.caches.pods, memberPod(incarnation));
   } catch (error) {
     if (!isRejection(error)) throw error;
     // The EtcdMember already references a volume that was never created. Remove the references, or the next reconcile
     // would consider the volume lost and abandon the attempt.
-    const nothingMade = place.makeVolume ? !volumeMade : member.spec.storage.medium === 'Memory';
-    if (nothingMade) await claimSlot(stepCtx, place.member, []);
+    const nothingCreated = placement.createVolume ? !volumeCreated : member.spec.storage.medium === 'Memory';
+    if (nothingCreated) await reserveSlot(stepCtx, placement.member, []);
     return { reason: 'PodRefused', message: error.message };
   }
-  if (member.retry) await forgetRequest(stepCtx, member, 'retry');
+  if (member.retry) await clearRequestAnnotation(stepCtx, member, 'retry');
   return undefined;
 };
 
 export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Promise<Outcome> => {
-  const faults = await Promise.all(step.places.map((place) => startMember(stepCtx, place)));
-  const fault = faults.find((one) => one !== undefined);
-  return fault === undefined ? DONE : { was: 'refused', fault };
+  const causes = await Promise.all(step.places.map((placement) => startMember(stepCtx, placement)));
+  const cause = causes.find((one) => one !== undefined);
+  return cause === undefined ? DONE : { was: 'refused', cause };
 };
 
 export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods'>): Promise<Outcome> => {
@@ -82,7 +83,7 @@ export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods
   // Update the phase before deleting the Pod, because afterwards nothing would show that the downtime is planned.
   const { quorum } = stepCtx.decision.clusterState;
   if (step.reason === 'RollingOut' && quorum !== undefined && quorum.status.phase !== 'Updating')
-    await changeQuorum(stepCtx, {});
+    await patchQuorumStatus(stepCtx, {});
   await deletePods(stepCtx, step.pods);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };

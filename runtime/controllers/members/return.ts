@@ -4,13 +4,13 @@ import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { resources } from '../../ports/kube.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
-  claimSlot,
+  DELETION_REQUESTED,
   DONE,
   deleteAll,
   type Outcome,
+  patchQuorumStatus,
   patchVolume,
+  reserveSlot,
   type StepContext,
 } from '../writes.ts';
 
@@ -18,11 +18,11 @@ export const beginReturn = async (stepCtx: StepContext, step: StepOf<'BeginRetur
   const { clusterID, clusterUID, members } = step;
   const returning = { members: [...members], deletedAt: new Date(step.deletedAt).toISOString() };
   // The `Resuming` phase records that the members' downtime is planned.
-  await changeQuorum(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning });
+  await patchQuorumStatus(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning });
   return DONE;
 };
 
-export const takeBack = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBack'>): Promise<Outcome> => {
+export const reattachVolumes = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBack'>): Promise<Outcome> => {
   const { observed, decision } = stepCtx;
   const clusterUID = decision.clusterState.quorum?.status.clusterUID;
   // Add the finalizers first. Otherwise an EtcdMember that is deleted now would leave its volume without the
@@ -31,7 +31,7 @@ export const takeBack = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBa
     const volume = volumes.find(({ name }) => memberOfIncarnation(name) === member.name);
     if (volume === undefined || member.deleting) continue;
     const token = volume.name.slice(member.name.length + 1);
-    await claimSlot(stepCtx, member, incarnationRefs({ member: member.name, token, spec: member.spec }));
+    await reserveSlot(stepCtx, member, incarnationRefs({ member: member.name, token, spec: member.spec }));
   }
   await Promise.all(
     volumes.map((volume) =>
@@ -46,11 +46,11 @@ export const takeBack = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBa
       }),
     ),
   );
-  await changeQuorum(stepCtx, { phase: 'Resuming', returning: undefined });
+  await patchQuorumStatus(stepCtx, { phase: 'Resuming', returning: undefined });
   return DONE;
 };
 
 export const deleteExpired = async (stepCtx: StepContext, { volumes }: StepOf<'DeleteExpired'>): Promise<Outcome> => {
   await deleteAll(stepCtx, resources.persistentvolumeclaims, volumes);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };

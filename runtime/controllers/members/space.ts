@@ -1,6 +1,6 @@
 /** Defragments a member's database and disarms etcd alarms. */
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { callInTurn, clientsOf, provenClients } from '../member-calls.ts';
+import { callFirstAccepting, clientsFor, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { countRepair } from './repair-budget.ts';
 
@@ -11,23 +11,23 @@ const MAX_DEFRAGMENTATION_MS = 600_000;
  * would never get the result. It is capped because the size is reported by the member, which must not be able to block
  * a worker indefinitely.
  */
-export const defragmentationMs = (inUse: bigint): number =>
+export const defragmentationTimeoutMs = (inUse: bigint): number =>
   Math.min(MAX_DEFRAGMENTATION_MS, 60_000 + Number(inUse / 5_000n));
 
 export const defragment = async (stepCtx: StepContext, step: StepOf<'Defragment'>): Promise<Outcome> => {
   const pod = stepCtx.observed.members.flatMap(({ pods }) => pods).find(({ uid }) => uid === step.pod.uid);
-  const [client] = clientsOf(stepCtx, pod);
+  const [client] = clientsFor(stepCtx, pod);
   if (client === undefined) return DONE;
   await countRepair(stepCtx, step.repair);
-  return callInTurn([client], () =>
-    client.defragment({ signal: stepCtx.signal, deadlineMs: defragmentationMs(step.inUse) }),
+  return callFirstAccepting([client], () =>
+    client.defragment({ signal: stepCtx.signal, deadlineMs: defragmentationTimeoutMs(step.inUse) }),
   );
 };
 
 export const disarm = async (stepCtx: StepContext, step: StepOf<'Disarm'>): Promise<Outcome> => {
   await countRepair(stepCtx, step.repair);
   for (const alarm of step.alarms) {
-    const outcome = await callInTurn(provenClients(stepCtx), (client) =>
+    const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) =>
       client.disarm(alarm, { signal: stepCtx.signal }),
     );
     if (outcome.was !== 'done') return outcome;

@@ -1,6 +1,6 @@
 /** Reads a cluster's EtcdQuorum, EtcdMembers, EtcdRestores and PodDisruptionBudget from the caches. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, ordinalOf } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
 import type {
   Observed,
   ObservedBudget,
@@ -10,7 +10,7 @@ import type {
   ObservedRestore,
   ObservedVolume,
 } from '../../core/cluster/observed.ts';
-import { sourceOf } from '../../core/restore/restores.ts';
+import { resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
@@ -53,7 +53,7 @@ const observedMember = (
     finalized: metadata.finalizers?.includes(MEMBER_FINALIZER) ?? false,
     firstClusterUID: metadata.annotations?.[ANNOTATIONS.clusterUID] ?? status?.clusterUID,
     retry: metadata.annotations?.[ANNOTATIONS.retry] !== undefined,
-    askedToLead: metadata.annotations?.[ANNOTATIONS.lead] !== undefined,
+    leadRequested: metadata.annotations?.[ANNOTATIONS.lead] !== undefined,
     claimedPod: spec.resourceRefs?.find(({ kind, name }) => kind === 'Pod' && !isSeedPod({ name }))?.name,
     spec,
     status: status ?? {},
@@ -79,9 +79,9 @@ export const observedMembers = (
     .byIndex(clusterKey(cluster))
     .flatMap((member) => {
       const { name } = member.metadata;
-      const ordinal = ordinalOf(cluster.name, name);
-      const own = <T extends ObservedPod | ObservedVolume>(things: readonly T[]): readonly T[] =>
-        things.filter(({ uid }) => memberOf.get(uid) === name).toSorted(byName);
+      const ordinal = parseOrdinal(cluster.name, name);
+      const own = <T extends ObservedPod | ObservedVolume>(objects: readonly T[]): readonly T[] =>
+        objects.filter(({ uid }) => memberOf.get(uid) === name).toSorted(byName);
       return ordinal === undefined ? [] : [observedMember(member, ordinal, own(pods), own(volumes))];
     })
     .toSorted((a, b) => a.ordinal - b.ordinal);
@@ -118,6 +118,6 @@ export const observedRestores = (
       deleting: metadata.deletionTimestamp !== undefined,
       phase: status?.phase,
       clusterID: spec.clusterID,
-      source: sourceOf(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
+      source: resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
     }))
     .toSorted(byName);

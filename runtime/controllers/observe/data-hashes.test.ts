@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { createFakeEtcd, type FakeEtcd } from '../../../test/fakes/fake-etcd.ts';
 import { known } from '../../core/cluster/fact.ts';
 import type { ObservedPod } from '../../core/cluster/observed.ts';
-import { createDataHashes } from './data-hashes.ts';
+import { createDataHashProbe } from './data-hashes.ts';
 
 const signal = new AbortController().signal;
 
@@ -21,13 +21,13 @@ const observed = async (etcd: FakeEtcd, urls: readonly string[]): Promise<Observ
     ),
   );
 
-const stage = async () => {
+const setup = async () => {
   const etcd = createFakeEtcd();
   const urls = etcd.bootstrap(3).map(({ clientURL }) => clientURL);
   const [first = ''] = urls;
   await etcd.clients.at({ url: first }).put('key', 'value');
   let now = 0;
-  const hashes = createDataHashes(() => now);
+  const hashes = createDataHashProbe(() => now);
   return {
     etcd,
     urls,
@@ -35,7 +35,7 @@ const stage = async () => {
     wait: (ms: number): void => {
       now += ms;
     },
-    alarm: async () => etcd.arm((await etcd.clients.at({ url: first }).status()).memberId, 'CORRUPT'),
+    alarm: async () => etcd.raiseAlarm((await etcd.clients.at({ url: first }).status()).memberId, 'CORRUPT'),
     look: async (change: (pods: ObservedPod[]) => ObservedPod[] = (pods) => pods): Promise<readonly ObservedPod[]> =>
       hashes('team-a/demo', change(await observed(etcd, urls)), ({ ip }) => etcd.clients.at({ url: ip ?? '' }), signal),
   };
@@ -43,45 +43,45 @@ const stage = async () => {
 
 describe('data hashes', () => {
   test('are not requested without an alarm, because hashing reads the whole database', async () => {
-    const { look, asked } = await stage();
-    assert.ok((await look()).every(({ hash }) => hash === undefined));
-    assert.equal(asked(), 0);
+    const { look: probe, asked: requestCount } = await setup();
+    assert.ok((await probe()).every(({ hash }) => hash === undefined));
+    assert.equal(requestCount(), 0);
   });
 
   test('are requested from all members at the same revision after a CORRUPT alarm', async () => {
-    const { look, alarm, asked } = await stage();
+    const { look: probe, alarm, asked: requestCount } = await setup();
     await alarm();
-    const pods = await look();
+    const pods = await probe();
     assert.equal(new Set(pods.map(({ hash }) => (hash?.known === true ? hash.value.hash : undefined))).size, 1);
-    assert.equal(asked(), 3);
+    assert.equal(requestCount(), 3);
   });
 
   test('are cached for a minute, unless the container restarts', async () => {
-    const { look, alarm, asked, wait } = await stage();
+    const { look: probe, alarm, asked: requestCount, wait } = await setup();
     await alarm();
-    await look();
+    await probe();
     wait(59_000);
-    await look();
-    assert.equal(asked(), 3);
-    await look((pods) => pods.map((pod, i) => (i === 0 ? { ...pod, container: { ...pod.container, id: 'x' } } : pod)));
-    assert.equal(asked(), 6, 'after a restart, the data may be different');
+    await probe();
+    assert.equal(requestCount(), 3);
+    await probe((pods) => pods.map((pod, i) => (i === 0 ? { ...pod, container: { ...pod.container, id: 'x' } } : pod)));
+    assert.equal(requestCount(), 6, 'after a restart, the data may be different');
     wait(60_000);
-    await look();
-    assert.equal(asked(), 9);
+    await probe();
+    assert.equal(requestCount(), 9);
   });
 
   test('are unknown for a member that did not respond, and are requested again after a short delay', async () => {
-    const { etcd, urls, look, alarm, asked, wait } = await stage();
+    const { etcd, urls, look: probe, alarm, asked: requestCount, wait } = await setup();
     await alarm();
     etcd.failNext({ operation: 'hashKv', reason: 'Timeout', url: urls[2] });
     assert.deepEqual(
-      (await look()).map(({ hash }) => hash?.known),
+      (await probe()).map(({ hash }) => hash?.known),
       [true, true, false],
     );
     wait(5_000);
-    await look();
-    assert.equal(asked(), 3, 'members that responded are not queried again immediately');
+    await probe();
+    assert.equal(requestCount(), 3, 'members that responded are not queried again immediately');
     wait(5_000);
-    assert.ok((await look()).every(({ hash }) => hash?.known === true));
+    assert.ok((await probe()).every(({ hash }) => hash?.known === true));
   });
 });

@@ -1,7 +1,7 @@
 /** Reads a cluster's EtcdDefrags from the cache. */
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Observed, ObservedDefrag } from '../../core/cluster/observed.ts';
-import { isOver } from '../../core/defragmentation/waiting.ts';
+import { isFinished } from '../../core/defragmentation/waiting.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { milliseconds } from './metadata.ts';
@@ -23,9 +23,9 @@ export const observedDefrags = (
 ): Pick<Observed, 'defrags' | 'snapshotting'> => {
   const defrags = caches.defrags
     .byIndex(clusterKey(cluster))
-    .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isOver(status))
+    .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isFinished(status))
     .map(observedDefrag);
   if (defrags.length === 0) return {};
-  const taken = caches.snapshots.byIndex(clusterKey(cluster)).find(({ status }) => status?.phase === 'Started');
-  return { defrags, ...(taken === undefined ? {} : { snapshotting: taken.metadata.name }) };
+  const running = caches.snapshots.byIndex(clusterKey(cluster)).find(({ status }) => status?.phase === 'Started');
+  return { defrags, ...(running === undefined ? {} : { snapshotting: running.metadata.name }) };
 };

@@ -12,7 +12,7 @@ import { isDeleting } from './metadata.ts';
 import { SELECTED_NODE } from './nodes.ts';
 
 /** How long early provisioning is skipped for a member after it failed. */
-const REST_MS = 60_000;
+const RETRY_MS = 60_000;
 
 /** Checks the name too, because anyone could put the label on a member's Pod. */
 export const isPlaceholder = ({ metadata: { name, labels } }: Stored<Pod>): boolean =>
@@ -30,7 +30,7 @@ export const isEarlyVolume = ({ caches }: ControllerContext, { metadata }: Store
   return !(member?.spec.resourceRefs ?? []).some((reference) => reference.name === name);
 };
 
-const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): ObservedPlaceholder => ({
+const toPlaceholder = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): ObservedPlaceholder => ({
   name,
   uid,
   incarnation: labels?.[LABELS.incarnation] ?? '',
@@ -39,21 +39,23 @@ const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): Ob
 export const observedEarly = (ctx: ControllerContext, cluster: ClusterName): NonNullable<Observed['early']> => {
   const { pods, volumes, members } = ctx.caches;
   const key = clusterKey(cluster);
-  const stays = (object: Stored<KubeObject>): boolean => !isDeleting(ctx, object);
+  const isNotDeleting = (object: Stored<KubeObject>): boolean => !isDeleting(ctx, object);
   return {
-    placeholders: pods.byIndex(key).filter(isPlaceholder).filter(stays).map(identified),
+    placeholders: pods.byIndex(key).filter(isPlaceholder).filter(isNotDeleting).map(toPlaceholder),
     volumes: volumes
       .byIndex(key)
-      .filter((volume) => isEarlyVolume(ctx, volume) && stays(volume))
+      .filter((volume) => isEarlyVolume(ctx, volume) && isNotDeleting(volume))
       .map((volume) => ({
-        ...identified(volume),
-        madeWith: volume.metadata.annotations?.[ANNOTATIONS.volume],
+        ...toPlaceholder(volume),
+        createdWith: volume.metadata.annotations?.[ANNOTATIONS.volume],
         isPlaced: volume.status?.phase === 'Bound' || volume.metadata.annotations?.[SELECTED_NODE] !== undefined,
       }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     failed: members
       .byIndex(key)
-      .filter((member) => ctx.clock.now() - (ctx.failedEarly.get(member) ?? Number.NEGATIVE_INFINITY) < REST_MS)
+      .filter(
+        (member) => ctx.clock.now() - (ctx.earlyVolumeFailedAt.get(member) ?? Number.NEGATIVE_INFINITY) < RETRY_MS,
+      )
       .map(({ metadata }) => metadata.name),
   };
 };

@@ -3,12 +3,12 @@
  * harm without this check.
  */
 
-import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedEtcdCluster, ObservedRestore } from '../../core/cluster/observed.ts';
 import { resources } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
 
-const readClaim = async (
+const readEtcdCluster = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   signal: AbortSignal,
@@ -24,7 +24,7 @@ const readClaim = async (
       clusterID: typeof clusterID === 'string' ? clusterID : undefined,
     });
   } catch (error) {
-    return unknownBy(error);
+    return unknownFromError(error);
   }
 };
 
@@ -38,30 +38,30 @@ export const isTerminating = async (
   return namespace === undefined || namespace.metadata.deletionTimestamp !== undefined;
 };
 
-const NOT_ASKED = unknown('not checked in this reconcile');
+const NOT_CHECKED = unknown('not checked in this reconcile');
 
-/** Both are unknown if this reconcile does not need them; see {@link mustReadClaim}. */
-export const claimAndNamespace = async (
+/** Both are unknown if this reconcile does not need them; see {@link mustReadEtcdCluster}. */
+export const observeEtcdClusterAndNamespace = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   mustRead: boolean,
   signal: AbortSignal,
 ): Promise<Pick<Observed, 'etcdCluster' | 'namespaceTerminating'>> => {
-  if (!mustRead) return { etcdCluster: NOT_ASKED, namespaceTerminating: NOT_ASKED };
+  if (!mustRead) return { etcdCluster: NOT_CHECKED, namespaceTerminating: NOT_CHECKED };
   const [etcdCluster, namespaceTerminating] = await Promise.all([
-    readClaim(ctx, cluster, signal),
-    isTerminating(ctx, cluster.namespace, signal).then(known, unknownBy),
+    readEtcdCluster(ctx, cluster, signal),
+    isTerminating(ctx, cluster.namespace, signal).then(known, unknownFromError),
   ]);
   return { etcdCluster, namespaceTerminating };
 };
 
-const isDue = ({ phase }: ObservedRestore): boolean => phase !== 'Complete' && phase !== 'Failed';
+const isUnfinished = ({ phase }: ObservedRestore): boolean => phase !== 'Complete' && phase !== 'Failed';
 
 /**
  * Whether this reconcile may delete, repair, bootstrap, adopt or restore something. Only then does it read the
  * EtcdCluster and the namespace from the API server, which saves two requests per reconcile in steady state.
  */
-export const mustReadClaim = ({
+export const mustReadEtcdCluster = ({
   members,
   quorum,
   budget,
@@ -71,7 +71,7 @@ export const mustReadClaim = ({
   return (
     quorum === undefined ||
     quorum.status.restoring !== undefined ||
-    restores.some(isDue) ||
+    restores.some(isUnfinished) ||
     (quorum.status.bootstrap === undefined && quorum.status.clusterID === undefined) ||
     quorum.status.bootstrap?.abandoned !== undefined ||
     (quorum.status.clusterUID !== undefined && quorum.status.clusterUID !== uid) ||

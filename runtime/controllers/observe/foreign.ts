@@ -8,7 +8,7 @@ import { type ClusterName, type ControllerContext, clusterKey } from '../context
 import { isServing } from './pods.ts';
 
 /** A terminated Pod holds no data itself, and its volume is found separately. */
-const hasEnded = ({ status }: Stored<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+const hasTerminated = ({ status }: Stored<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<ObservedForeign, 'name' | 'slot'> => ({
   name: metadata.name,
@@ -19,17 +19,17 @@ const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<Observe
  * Returns the names of the volumes that store the cluster's snapshots, to which a user may have added the cluster's
  * label.
  */
-const storesOf = ({ caches }: ControllerContext, cluster: ClusterName): ReadonlySet<string | undefined> => {
+const snapshotVolumeNames = ({ caches }: ControllerContext, cluster: ClusterName): ReadonlySet<string | undefined> => {
   const key = clusterKey(cluster);
   const { restore, recovery } = caches.quorums.get(cluster.namespace, cluster.name)?.spec ?? {};
-  const places = [
+  const locations = [
     restore?.source,
     recovery?.source,
     ...caches.restores.byIndex(key).map(({ spec }) => spec.source),
     ...[...caches.schedules.byIndex(key), ...caches.snapshots.byIndex(key)].map(({ spec }) => spec.destination),
   ];
   return new Set(
-    places
+    locations
       .map((place) => readLocation(place ?? {}))
       .flatMap((location) => (location.kind === 'unclear' ? [] : storeOf(location).access.volumes))
       .map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName),
@@ -37,7 +37,7 @@ const storesOf = ({ caches }: ControllerContext, cluster: ClusterName): Readonly
 };
 
 /** `slots` holds the names of the cluster's EtcdMembers. */
-export const foreignOf = (
+export const observeForeign = (
   ctx: ControllerContext,
   cluster: ClusterName,
   slots: ReadonlySet<string>,
@@ -50,10 +50,10 @@ export const foreignOf = (
     labels?.[LABELS.member] !== undefined &&
     (slots.has(labels[LABELS.member] ?? '') || deletionTimestamp !== undefined);
   const pods = [...caches.pods.byIndex(key), ...caches.foreignPods.byIndex(key)].filter(
-    (pod) => !isOwn(pod) && !hasEnded(pod),
+    (pod) => !isOwn(pod) && !hasTerminated(pod),
   );
   const foreign = caches.foreignVolumes.byIndex(key);
-  const stores = foreign.length === 0 ? new Set() : storesOf(ctx, cluster);
+  const stores = foreign.length === 0 ? new Set() : snapshotVolumeNames(ctx, cluster);
   const volumes = [
     ...caches.volumes.byIndex(key).filter((volume) => !isOwn(volume)),
     ...foreign.filter(({ metadata }) => !stores.has(metadata.name)),

@@ -8,11 +8,11 @@ import { mayHideFreePages } from '../../core/cluster/alarms.ts';
 import { known } from '../../core/cluster/fact.ts';
 import type { ObservedPod } from '../../core/cluster/observed.ts';
 import type { EtcdMemberClient } from '../../ports/etcd.ts';
-import type { DeeperLook } from '../context.ts';
-import { AGAIN_MS, REMEMBERED_MS } from './probe-cache.ts';
+import type { AlarmProbe } from '../context.ts';
+import { PROBE_RETRY_MS, PROBE_TTL_MS } from './probe-cache.ts';
 
 /** The timeout for the first chunk, which normally arrives immediately. */
-const FIRST_PIECE_MS = 5_000;
+const FIRST_CHUNK_TIMEOUT_MS = 5_000;
 
 /**
  * Commit twice, because an older read transaction may still be open during the first commit and keep the freed pages in
@@ -20,28 +20,28 @@ const FIRST_PIECE_MS = 5_000;
  */
 const COMMITS = 2;
 
-const commit = async (client: EtcdMemberClient, signal: AbortSignal): Promise<void> => {
+const forceCommit = async (client: EtcdMemberClient, signal: AbortSignal): Promise<void> => {
   for (let done = 0; done < COMMITS; done += 1) {
-    for await (const _ of client.snapshot({ signal, deadlineMs: FIRST_PIECE_MS })) break;
+    for await (const _ of client.snapshot({ signal, deadlineMs: FIRST_CHUNK_TIMEOUT_MS })) break;
   }
 };
 
 /** Creates a probe that forces a commit on the members where it may free pages, and then rereads their status. */
-export const createFreePages = (elapsed: () => number): DeeperLook => {
-  const nextLook = new Map<string, number>();
+export const createFreePagesProbe = (elapsed: () => number): AlarmProbe => {
+  const nextProbeAt = new Map<string, number>();
   return async (cluster, pods, clientOf, signal) => {
     if (!pods.some(mayHideFreePages)) {
-      nextLook.delete(cluster);
+      nextProbeAt.delete(cluster);
       return pods;
     }
-    if (elapsed() < (nextLook.get(cluster) ?? 0)) return pods;
+    if (elapsed() < (nextProbeAt.get(cluster) ?? 0)) return pods;
     let complete = true;
     const observed = await Promise.all(
       pods.map(async (pod): Promise<ObservedPod> => {
         const client = mayHideFreePages(pod) ? clientOf(pod) : undefined;
         if (client === undefined) return pod;
         try {
-          await commit(client, signal);
+          await forceCommit(client, signal);
           return { ...pod, etcd: known(await client.status({ signal })) };
         } catch {
           // Keep the status that the member returned a moment ago, and retry soon.
@@ -50,7 +50,7 @@ export const createFreePages = (elapsed: () => number): DeeperLook => {
         }
       }),
     );
-    nextLook.set(cluster, elapsed() + (complete ? REMEMBERED_MS : AGAIN_MS));
+    nextProbeAt.set(cluster, elapsed() + (complete ? PROBE_TTL_MS : PROBE_RETRY_MS));
     return observed;
   };
 };

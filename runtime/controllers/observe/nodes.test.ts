@@ -6,7 +6,7 @@ import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts'
 import type { ObservedNode } from '../../core/cluster/observed.ts';
 import { KubeError, resources, type Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { homeOf, hostOf, observedNode, trimNode } from './nodes.ts';
+import { observedNode, observeNodeByName, observeVolumeNode, trimNode } from './nodes.ts';
 
 const SINCE = '2030-01-01T00:00:00Z';
 const { signal } = new AbortController();
@@ -22,9 +22,9 @@ const node = (name: string, ready: string | undefined, more: { labels?: object; 
     ],
   },
 });
-const off = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
+const outOfService = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
-const away = { is: 'notReady', since: Date.parse(SINCE) } as const;
+const notReady = { is: 'notReady', since: Date.parse(SINCE) } as const;
 
 const stored = (object: object): Stored<Node> => object as Stored<Node>;
 
@@ -32,18 +32,18 @@ describe('a node', () => {
   for (const [what, object, observed] of [
     [
       'is ready if its Ready condition is true, regardless of taints',
-      node('n1', 'True', { taints: [off] }),
+      node('n1', 'True', { taints: [outOfService] }),
       { is: 'ready' },
     ],
     [
       'that is unreachable is not ready since its last transition',
       node('n1', 'Unknown', { taints: [unreachable] }),
-      away,
+      notReady,
     ],
-    ['is not ready if its kubelet reports so', node('n1', 'False'), away],
+    ['is not ready if its kubelet reports so', node('n1', 'False'), notReady],
     [
       'with the out-of-service taint is out of service',
-      node('n1', 'Unknown', { taints: [unreachable, off] }),
+      node('n1', 'Unknown', { taints: [unreachable, outOfService] }),
       { is: 'outOfService' },
     ],
     ['that has never reported has no known state', node('n1', undefined), undefined],
@@ -74,7 +74,7 @@ const contextFor = (options: Options = {}) => {
   // An empty cache.
   return { kube, caches: { nodes: { get: () => undefined } } } as unknown as ControllerContext;
 };
-const etcdCluster = {
+const pvc = {
   metadata: { name: 'demo-0-aaaaa' },
   spec: { volumeName: 'pv-1' },
 } as Stored<PersistentVolumeClaim>;
@@ -83,12 +83,12 @@ const on = (...values: string[]): NodeSelectorTerm => ({
 });
 
 describe('the nodes that can mount a volume', () => {
-  const homes: [string, Options, string, ObservedNode, { nodeName: string }?][] = [
+  const cases: [string, Options, string, ObservedNode, { nodeName: string }?][] = [
     [
       'a local volume has the state of its node',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1')] },
       'node n1',
-      away,
+      notReady,
       { nodeName: 'n1' },
     ],
     [
@@ -113,14 +113,14 @@ describe('the nodes that can mount a volume', () => {
       'a zone has the state of its healthiest node',
       {
         nodes: [
-          node('n1', 'Unknown', { labels: { zone: 'a' }, taints: [off] }),
+          node('n1', 'Unknown', { labels: { zone: 'a' }, taints: [outOfService] }),
           node('n2', 'Unknown', { labels: { zone: 'a' } }),
           node('n3', 'True', { labels: { zone: 'b' } }),
         ],
         terms: [{ matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] }],
       },
       'node a',
-      away,
+      notReady,
     ],
     [
       'a volume without node affinity can be mounted anywhere',
@@ -129,14 +129,14 @@ describe('the nodes that can mount a volume', () => {
       { is: 'ready' },
     ],
   ];
-  for (const [what, options, name, home, single] of homes) {
+  for (const [what, options, name, home, single] of cases) {
     test(what, async () => {
-      const found = await homeOf(contextFor(options), etcdCluster, signal);
+      const found = await observeVolumeNode(contextFor(options), pvc, signal);
       assert.deepEqual(found, { known: true, value: { name, node: home, ...single } });
     });
   }
 
-  const doubts: [string, Options][] = [
+  const unknownCases: [string, Options][] = [
     [
       'an affinity that cannot be expressed as a selector',
       { nodes: [], terms: [{ matchExpressions: [{ key: 'gen', operator: 'Gt', values: ['3'] }] }] },
@@ -152,9 +152,9 @@ describe('the nodes that can mount a volume', () => {
       },
     ],
   ];
-  for (const [what, options] of doubts) {
+  for (const [what, options] of unknownCases) {
     test(`are unknown, rather than gone, with ${what}`, async () => {
-      const found = await homeOf(contextFor(options), etcdCluster, signal);
+      const found = await observeVolumeNode(contextFor(options), pvc, signal);
       assert.equal(found?.known, false);
     });
   }
@@ -164,21 +164,21 @@ describe('the nodes that can mount a volume', () => {
     const list = async (): Promise<never> => {
       throw new KubeError('Timeout', 'list nodes: Timeout');
     };
-    const found = await homeOf({ ...ctx, kube: { ...ctx.kube, list } }, etcdCluster, signal);
+    const found = await observeVolumeNode({ ...ctx, kube: { ...ctx.kube, list } }, pvc, signal);
     assert.deepEqual(found, { known: false, why: 'list nodes: Timeout' });
   });
 
   test('are not looked up before the volume is bound', async () => {
-    assert.equal(await homeOf(contextFor(), { ...etcdCluster, spec: {} }, signal), undefined);
+    assert.equal(await observeVolumeNode(contextFor(), { ...pvc, spec: {} }, signal), undefined);
   });
 
   test('are limited to the node selected by the scheduler while the volume is being provisioned', async () => {
     const annotations = { 'volume.kubernetes.io/selected-node': 'n1' };
-    const unbound = { ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations }, spec: {} };
+    const unbound = { ...pvc, metadata: { ...pvc.metadata, annotations }, spec: {} };
     const ctx = contextFor({ nodes: [node('n1', 'Unknown'), node('n2', 'True')] });
-    assert.deepEqual(await homeOf(ctx, unbound, signal), {
+    assert.deepEqual(await observeVolumeNode(ctx, unbound, signal), {
       known: true,
-      value: { name: 'node n1', nodeName: 'n1', node: away },
+      value: { name: 'node n1', nodeName: 'n1', node: notReady },
     });
   });
 });
@@ -186,11 +186,11 @@ describe('the nodes that can mount a volume', () => {
 describe('the node of a Pod', () => {
   test('is gone only if the API server confirms it, because a Pod can reach the cache before its new node', async () => {
     const ctx = contextFor({ nodes: [node('n1', 'True')] });
-    assert.deepEqual(await hostOf(ctx, 'n1', signal), { is: 'ready' });
-    assert.deepEqual(await hostOf(ctx, 'n2', signal), { is: 'gone' });
+    assert.deepEqual(await observeNodeByName(ctx, 'n1', signal), { is: 'ready' });
+    assert.deepEqual(await observeNodeByName(ctx, 'n2', signal), { is: 'gone' });
     const get = async (): Promise<never> => {
       throw new KubeError('Timeout', 'get nodes: Timeout');
     };
-    assert.equal(await hostOf({ ...ctx, kube: { ...ctx.kube, get } }, 'n2', signal), undefined);
+    assert.equal(await observeNodeByName({ ...ctx, kube: { ...ctx.kube, get } }, 'n2', signal), undefined);
   });
 });

@@ -8,9 +8,9 @@ import type {
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
 import { present } from '../../../api/present.ts';
-import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
-import type { ObservedHome, ObservedNode } from '../../core/cluster/observed.ts';
-import { isAreaKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
+import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
+import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
+import { isTopologyKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
@@ -48,7 +48,7 @@ export const observedNode = ({ spec, status }: Node): ObservedNode | undefined =
  * Returns the state of a node. A Pod can reach the cache before its new node does, so a node that is missing from the
  * cache counts as gone only if the API server confirms it.
  */
-export const hostOf = async (
+export const observeNodeByName = async (
   ctx: NodeContext,
   name: string,
   signal: AbortSignal,
@@ -64,7 +64,7 @@ export const hostOf = async (
 };
 
 /** Converts a requirement to a label selector, or returns undefined if it cannot be expressed as one. */
-const selectorOf = ({ key, operator, values = [] }: NodeSelectorRequirement): string | undefined => {
+const toLabelSelector = ({ key, operator, values = [] }: NodeSelectorRequirement): string | undefined => {
   switch (operator) {
     case 'In':
       return values.length === 1 ? `${key}=${values[0]}` : `${key} in (${values.join(',')})`;
@@ -88,20 +88,20 @@ type Selection = {
 };
 
 /** Converts a term to the selectors of a list request, or returns undefined if the API server cannot select by it. */
-const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
+const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
   // A term without any requirement matches no node.
   if (matchExpressions.length + matchFields.length === 0) return undefined;
-  const words = matchExpressions.map(selectorOf);
+  const selectors = matchExpressions.map(toLabelSelector);
   const fields = matchFields.map((field) =>
     field.operator === 'In' && field.values?.length === 1 ? field : undefined,
   );
-  if (words.includes(undefined) || fields.includes(undefined)) return undefined;
+  if (selectors.includes(undefined) || fields.includes(undefined)) return undefined;
   const names = [...matchExpressions, ...matchFields].flatMap(({ values = [] }) => values);
   return {
-    ...(words.length === 0 ? {} : { labelSelector: words.join(',') }),
+    ...(selectors.length === 0 ? {} : { labelSelector: selectors.join(',') }),
     ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
-    name: names.length === 0 ? words.join(',') : names.join(', '),
-    isArea: matchFields.length === 0 && matchExpressions.every(({ key }) => isAreaKey(key)),
+    name: names.length === 0 ? selectors.join(',') : names.join(', '),
+    isArea: matchFields.length === 0 && matchExpressions.every(({ key }) => isTopologyKey(key)),
   };
 };
 
@@ -109,7 +109,7 @@ const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
  * Picks the node that is most likely to be usable soon. Among nodes that are not ready, that is the one that failed
  * last.
  */
-const best = (nodes: readonly ObservedNode[]): ObservedNode =>
+const pickHealthiestNode = (nodes: readonly ObservedNode[]): ObservedNode =>
   nodes.find(({ is }) => is === 'ready') ??
   nodes
     .filter((node) => node.is === 'notReady')
@@ -128,7 +128,7 @@ export const nodesOfVolume = async (
 ): Promise<Fact<(VolumeNodes & { readonly names: string }) | undefined>> => {
   const volume = await kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
   if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
-  const selections = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.map(selectionOf);
+  const selections = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.map(toSelection);
   if (selections === undefined) return known(undefined);
   const nodes: Node[] = [];
   for (const selection of selections) {
@@ -144,15 +144,15 @@ export const nodesOfVolume = async (
  * Finds the node that can mount a volume. It queries the API server rather than the cache, because the result may lead
  * the controller to abandon the volume.
  */
-export const homeOf = async (
+export const observeVolumeNode = async (
   ctx: ControllerContext,
   { metadata, spec }: Stored<PersistentVolumeClaim>,
   signal: AbortSignal,
-): Promise<Fact<ObservedHome> | undefined> => {
+): Promise<Fact<ObservedVolumeNode> | undefined> => {
   const name = spec?.volumeName;
   if (name === undefined || name === '') {
     const selected = metadata.annotations?.[SELECTED_NODE];
-    const node = selected === undefined ? undefined : await hostOf(ctx, selected, signal);
+    const node = selected === undefined ? undefined : await observeNodeByName(ctx, selected, signal);
     return node === undefined ? undefined : known({ name: `node ${selected}`, nodeName: selected, node });
   }
   try {
@@ -160,8 +160,8 @@ export const homeOf = async (
     if (!found.known) return found;
     if (found.value === undefined) return known({ name: 'any node', node: { is: 'ready' } });
     const { nodes, isArea, names } = found.value;
-    const silent = nodes.find((node) => observedNode(node) === undefined);
-    if (silent !== undefined) return unknown(`node ${silent.metadata?.name} has not reported its status yet`);
+    const unreported = nodes.find((node) => observedNode(node) === undefined);
+    if (unreported !== undefined) return unknown(`node ${unreported.metadata?.name} has not reported its status yet`);
     // The zone's only node may be in the middle of being replaced. The volume still exists, and the next node can mount
     // it.
     if (nodes.length === 0 && isArea) {
@@ -171,9 +171,9 @@ export const homeOf = async (
     return known({
       name: `node ${names}`,
       ...present({ nodeName }),
-      node: best(nodes.flatMap((node) => observedNode(node) ?? [])),
+      node: pickHealthiestNode(nodes.flatMap((node) => observedNode(node) ?? [])),
     });
   } catch (error) {
-    return unknownBy(error);
+    return unknownFromError(error);
   }
 };

@@ -33,13 +33,13 @@ describe('the template hash', () => {
 
   test('does not depend on key order, which the API server does not preserve', () => {
     const { template, options, version } = spec();
-    const turned: EtcdMemberSpec = {
+    const reordered: EtcdMemberSpec = {
       ...spec(),
       version,
       ...present({ options }),
       template: { spec: template.spec, metadata: template.metadata },
     };
-    assert.equal(templateHash(turned), templateHash(spec()));
+    assert.equal(templateHash(reordered), templateHash(spec()));
   });
 
   test('changes with the version, the options and the Pod template, and with nothing else', () => {
@@ -70,7 +70,7 @@ describe('observing a Pod', () => {
       spec: { initContainers: [{ name: 'restore', resources: { limits: { memory: '256Mi' } } }], containers: [] },
       status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] },
     } as unknown as Stored<Pod>;
-    assert.equal(observedSeed(pod)?.trouble, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
+    assert.equal(observedSeed(pod)?.problem, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
   });
 
   test('treats the Pod as terminating as soon as the API server has accepted its deletion, even if the cache is stale', async () => {
@@ -110,10 +110,10 @@ describe('observing a Pod', () => {
       clock: { now: () => 0, after: () => () => undefined },
       revisions: new Map(),
       lastSeen: new Map(),
-      silent: new Map(),
-      deeperLooks: [],
+      unresponsive: new Map(),
+      alarmProbes: [],
       deleted: new Set<string>(),
-      failedEarly: new WeakMap(),
+      earlyVolumeFailedAt: new WeakMap(),
     } as unknown as ControllerContext;
     const deleting = async (): Promise<boolean | undefined> =>
       (await observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]

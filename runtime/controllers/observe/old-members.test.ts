@@ -3,21 +3,21 @@ import { test } from 'node:test';
 import { known } from '../../core/cluster/fact.ts';
 import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import type { ControllerContext } from '../context.ts';
-import { oldPlaces } from './old-members.ts';
+import { listOldEndpoints } from './old-members.ts';
 
 const CLUSTER = { namespace: 'team-a', name: 'demo' };
 
-const placesBehind = (endpoints: readonly object[] | null) => {
+const endpointsFrom = (endpoints: readonly object[] | null) => {
   const quorum = { spec: { takeover: { service: 'mydb' } }, status: {} } as unknown as ObservedQuorum;
   const ctx = {
     kube: { list: async () => ({ items: [{ metadata: {}, endpoints }] }) },
     caches: { pods: { byIndex: () => [{ metadata: { name: 'demo-0-aaaaa' } }] } },
   } as unknown as ControllerContext;
-  return oldPlaces(ctx, CLUSTER, quorum, AbortSignal.abort());
+  return listOldEndpoints(ctx, CLUSTER, quorum, AbortSignal.abort());
 };
 
 test('a Service without endpoints is known to have no old members', async () => {
-  assert.deepEqual(await placesBehind(null), known([]));
+  assert.deepEqual(await endpointsFrom(null), known([]));
 });
 
 test("the old members are the Service's endpoints, excluding this operator's Pods", async () => {
@@ -26,5 +26,5 @@ test("the old members are the Service's endpoints, excluding this operator's Pod
     targetRef: { name },
   }));
   assert.ok(old !== undefined && own !== undefined);
-  assert.deepEqual(await placesBehind([old, own]), known([{ name: 'mydb-0', ip: '10.0.0.0' }]));
+  assert.deepEqual(await endpointsFrom([old, own]), known([{ name: 'mydb-0', ip: '10.0.0.0' }]));
 });

@@ -1,4 +1,4 @@
-import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedOldOperator, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { OLD_OPERATOR_LEASES } from '../../core/takeover/old-operators.ts';
@@ -6,7 +6,7 @@ import { resources } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
 /** Finds the operators that may have created the old members. Returns undefined unless a takeover is about to start. */
-export const oldOperators = async (
+export const observeOldOperators = async (
   { kube }: ControllerContext,
   quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
@@ -30,6 +30,6 @@ export const oldOperators = async (
       ),
     );
   } catch (error) {
-    return unknownBy(error);
+    return unknownFromError(error);
   }
 };

@@ -1,10 +1,10 @@
 /** Checks before a takeover whether new members would be able to connect to the old ones. */
 import { TLS_FILES } from '../../../api/names.ts';
-import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, knownOr, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedOldPeer } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
-import { firstProblem } from '../../core/cluster/trust.ts';
-import { withLimit } from '../../ports/clock.ts';
+import { firstCertificateProblem } from '../../core/cluster/trust.ts';
+import { withTimeout } from '../../ports/clock.ts';
 import type { EtcdMember, EtcdTls } from '../../ports/etcd.ts';
 import { secretBytes } from '../../ports/secrets.ts';
 import type { ControllerContext } from '../context.ts';
@@ -20,7 +20,8 @@ const peerTls = (
   { quorum, certificates, cluster, namespace, now }: Observed,
 ): EtcdTls | undefined => {
   const name = quorum?.spec.tls?.peer?.secretName;
-  if (name === undefined || firstProblem(certificates, cluster, namespace, now) !== undefined) return undefined;
+  if (name === undefined || firstCertificateProblem(certificates, cluster, namespace, now) !== undefined)
+    return undefined;
   const view = secrets.get(namespace, name);
   if (view?.is !== 'there') return undefined;
   const [ca, certificate, key] = [TLS_FILES.ca, TLS_FILES.cert, TLS_FILES.key].map((file) =>
@@ -29,22 +30,23 @@ const peerTls = (
   return ca === undefined ? undefined : { ca, certificate, key };
 };
 
-const tryPeer = async (
+const probePeer = async (
   ctx: ControllerContext,
   observed: Observed,
   { name, peerURLs: [url = ''], ip }: EtcdMember & { readonly ip: string },
   signal: AbortSignal,
 ): Promise<ObservedOldPeer> => {
-  const ask = <T>(question: (limited: AbortSignal) => Promise<T>): Promise<Fact<T>> =>
-    withLimit(ctx.clock, DEADLINE_MS, signal, question).then(known, unknownBy);
+  const check = <T>(request: (limited: AbortSignal) => Promise<T>): Promise<Fact<T>> =>
+    withTimeout(ctx.clock, DEADLINE_MS, signal, request).then(known, unknownFromError);
   const { protocol, hostname = '', port } = URL.parse(url) ?? {};
   const serverName = hostname.replace(/^\[|\]$/g, '');
   const tls = protocol === 'https:' ? peerTls(ctx, observed) : undefined;
   const [nameIsMissing, greeting] = await Promise.all([
-    ask((limited) => ctx.peers.isNameMissing(serverName, observed.namespace, limited)),
+    check((limited) => ctx.peers.isNameMissing(serverName, observed.namespace, limited)),
     // Dial the Service's endpoint address. Using the URL's host would let a member direct the controller to any other
     // tenant.
-    tls && ask((limited) => ctx.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
+    tls &&
+      check((limited) => ctx.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
   ]);
   return { name, url, nameIsMissing, greeting };
 };
@@ -56,9 +58,9 @@ export const withOldPeers = async (
 ): Promise<Observed> => {
   const { quorum, membership, oldMembers } = observed;
   if (!isBeforeTakeover(quorum) || !membership.known) return observed;
-  const tries = knownOr(oldMembers, []).flatMap(({ ip, etcd }) => {
+  const probes = knownOr(oldMembers, []).flatMap(({ ip, etcd }) => {
     const entry = membership.value.members.find(({ id }) => etcd.known && etcd.value.memberId === id);
-    return entry === undefined ? [] : [tryPeer(ctx, observed, { ...entry, ip }, signal)];
+    return entry === undefined ? [] : [probePeer(ctx, observed, { ...entry, ip }, signal)];
   });
-  return { ...observed, oldPeers: await Promise.all(tries) };
+  return { ...observed, oldPeers: await Promise.all(probes) };
 };

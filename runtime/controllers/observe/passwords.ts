@@ -1,18 +1,18 @@
 /** Determines whether etcd authentication is enabled, and which members can verify passwords. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedAuth, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, type ControllerContext, clusterKey, type Dialled } from '../context.ts';
-import { type Answering, leads, MAJORITY_DEADLINE_MS } from './etcd-answers.ts';
+import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
+import { isLeader, type ProbedMember, QUORUM_DEADLINE_MS } from './etcd-status.ts';
 import { isServing } from './pods.ts';
 
-const AGAIN_MS = 300_000;
+const AUTH_STATUS_TTL_MS = 300_000;
 
 /** Returns the members that serve clients. This excludes learners, which cannot verify passwords. */
-export const servingVoters = (pods: readonly Stored<Pod>[]): readonly Dialled[] =>
+export const servingVoters = (pods: readonly Stored<Pod>[]): readonly MemberEndpoint[] =>
   pods.flatMap((pod) => {
     const { metadata, status } = pod;
     return !isServing(pod) || metadata.deletionTimestamp !== undefined || status?.podIP === undefined
@@ -20,27 +20,27 @@ export const servingVoters = (pods: readonly Stored<Pod>[]): readonly Dialled[] 
       : [{ name: metadata.name, ip: status.podIP, config: metadata.annotations?.[ANNOTATIONS.config] }];
   });
 
-const askLeader = async (
+const fetchAuthEnabled = async (
   ctx: ControllerContext,
   cluster: ClusterName,
-  pods: readonly Answering[],
+  pods: readonly ProbedMember[],
   signal: AbortSignal,
 ): Promise<Fact<boolean>> => {
-  const leader = pods.find((pod) => leads(pod) && pod.ip !== undefined);
+  const leader = pods.find((pod) => isLeader(pod) && pod.ip !== undefined);
   if (leader?.ip === undefined) return unknown('no leader is reachable');
   const { name, ip, config, tlsName } = leader;
   try {
     for (;;) {
       const loginNumber = ctx.clientFactory.loginNumber(cluster);
       const client = ctx.clientFactory.client(cluster, { name, ip, config, tlsName });
-      const status = await client.authStatus({ signal, deadlineMs: MAJORITY_DEADLINE_MS });
+      const status = await client.authStatus({ signal, deadlineMs: QUORUM_DEADLINE_MS });
       // etcd mapped the controller's certificate to a user other than root, which can read the status but cannot change
       // anything.
       if (status === 'onForOthers' && ctx.clientFactory.tryNextLogin(cluster, loginNumber)) continue;
       return known(status !== 'off');
     }
   } catch (error) {
-    return unknownBy(error);
+    return unknownFromError(error);
   }
 };
 
@@ -52,7 +52,7 @@ export const observedAuth = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   quorum: ObservedQuorum | undefined,
-  pods: readonly Answering[],
+  pods: readonly ProbedMember[],
   signal: AbortSignal,
 ): Promise<ObservedAuth | undefined> => {
   const { auth, tls } = quorum?.spec ?? {};
@@ -62,19 +62,19 @@ export const observedAuth = async (
   if (accepted === 'none') return observed(known(true));
   // Older etcd versions return their status to any client, and reject only the request to add a member.
   if (isBeforeTakeover(quorum) && pods.every(({ config }) => config === undefined))
-    return observed(await askLeader(ctx, cluster, pods, signal));
+    return observed(await fetchAuthEnabled(ctx, cluster, pods, signal));
   // Without mutual TLS, a member rejects every request that has no password, so enabled authentication is detected
   // without this query.
   const mutualTls = tls?.client?.operatorClientSecretName !== undefined;
   if (auth === undefined && !recorded && !mutualTls) return undefined;
   const key = clusterKey(cluster);
-  const before = ctx.authAnswers.get(key);
+  const before = ctx.authStatusCache.get(key);
   const now = ctx.clock.elapsed();
-  const fresh = before !== undefined && now - before.at < AGAIN_MS;
+  const fresh = before !== undefined && now - before.at < AUTH_STATUS_TTL_MS;
   const agreed = (auth?.enabled ?? false) === recorded && before?.enabled === recorded;
   const expected = auth?.rootCredentialsSecretName === undefined ? 'certificate' : 'password';
   if (fresh && agreed && (!recorded || accepted === expected)) return observed(known(before.enabled));
-  const enabled = await askLeader(ctx, cluster, pods, signal);
-  if (enabled.known) ctx.authAnswers.set(key, { at: now, enabled: enabled.value });
+  const enabled = await fetchAuthEnabled(ctx, cluster, pods, signal);
+  if (enabled.known) ctx.authStatusCache.set(key, { at: now, enabled: enabled.value });
   return observed(enabled);
 };

@@ -5,9 +5,9 @@ import { unknown } from '../../core/cluster/fact.ts';
 import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
-import { askMember } from './etcd-answers.ts';
+import { probeMember } from './etcd-status.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
-import { hostOf } from './nodes.ts';
+import { observeNodeByName } from './nodes.ts';
 import { observedSeed } from './seed-pods.ts';
 
 /** Whether the client Service routes to this Pod. */
@@ -52,7 +52,7 @@ export const unreadyOther = ({ status }: Pod): ObservedPod['unreadyOther'] => {
   return found === undefined ? undefined : { name: found.name, ...observedContainer(found) };
 };
 
-const trustIn = (annotations: Readonly<Record<string, string>> = {}): ObservedPod['trust'] => {
+const readTrust = (annotations: Readonly<Record<string, string>> = {}): ObservedPod['trust'] => {
   const {
     [ANNOTATIONS.clientCA]: client,
     [ANNOTATIONS.peerCA]: peer,
@@ -80,12 +80,12 @@ export const observedPod = async (
   const config = metadata.annotations?.[ANNOTATIONS.config];
   const condition = (type: string) => status?.conditions?.find((one) => one.type === type);
   const node = pod.spec?.nodeName;
-  const host = node === undefined ? undefined : await hostOf(ctx, node, signal);
+  const host = node === undefined ? undefined : await observeNodeByName(ctx, node, signal);
   const deleting = isDeleting(ctx, pod);
   const member =
     container.state !== 'running' || container.id === undefined || ip === undefined
       ? { etcd: unknown('etcd is not running') }
-      : await askMember(
+      : await probeMember(
           ctx,
           cluster,
           { pod: { name: metadata.name, ip, config }, container: container.id, deleting },
@@ -107,7 +107,7 @@ export const observedPod = async (
     controllerUID: controllerUID(pod),
     voterRole: metadata.labels?.[LABELS.role] === ROLE_VOTER,
     config,
-    trust: trustIn(metadata.annotations),
+    trust: readTrust(metadata.annotations),
     certificates: metadata.annotations?.[ANNOTATIONS.certificates],
     templateHash: metadata.annotations?.[ANNOTATIONS.template],
     restartHash: metadata.annotations?.[ANNOTATIONS.restart],

@@ -3,6 +3,6 @@
  */
 
 /** After every member responded. Little changes while a user investigates an alarm. */
-export const REMEMBERED_MS = 60_000;
+export const PROBE_TTL_MS = 60_000;
 /** After a member failed to respond. */
-export const AGAIN_MS = 10_000;
+export const PROBE_RETRY_MS = 10_000;

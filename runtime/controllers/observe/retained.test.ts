@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import type { ControllerContext } from '../context.ts';
-import { retainedOf } from './retained.ts';
+import { observeRetainedVolumes } from './retained.ts';
 
 const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } };
 
@@ -15,7 +15,12 @@ const ctx = {
 
 const found = async (status: object): Promise<readonly string[]> => {
   const quorum = { status } as ObservedQuorum;
-  const volumes = await retainedOf(ctx, { namespace: 'team-a', name: 'demo' }, quorum, new AbortController().signal);
+  const volumes = await observeRetainedVolumes(
+    ctx,
+    { namespace: 'team-a', name: 'demo' },
+    quorum,
+    new AbortController().signal,
+  );
   return volumes?.known === true ? volumes.value.map(({ name }) => name) : [];
 };
 
@@ -31,7 +36,7 @@ describe('retained volumes that are not in the cache yet', () => {
   test('are assigned to members by name', async () => {
     const quorum = { status: {} } as ObservedQuorum;
     const cluster = { namespace: 'team-a', name: 'demo' };
-    const volumes = await retainedOf(ctx, cluster, quorum, new AbortController().signal);
+    const volumes = await observeRetainedVolumes(ctx, cluster, quorum, new AbortController().signal);
     assert.deepEqual(volumes?.known === true ? volumes.value.map(({ member }) => member) : [], ['demo-0']);
   });
 

@@ -5,7 +5,7 @@ import type { ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 
-const limitOf = (step: string, spec: Pod['spec']): string =>
+const memoryLimit = (step: string, spec: Pod['spec']): string =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find(({ name }) => name === step)?.resources?.limits
     ?.memory ?? 'its node has';
 
@@ -18,13 +18,14 @@ export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedS
   // An in-memory member that starts from a snapshot runs these steps in its own Pod.
   if (!isSeed && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
   const steps = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const troubles = steps.flatMap(({ name, image, state, lastState }) => {
-    const ended = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
-    if (ended !== undefined && ended.exitCode !== 0) {
+  const problems = steps.flatMap(({ name, image, state, lastState }) => {
+    const terminated = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
+    if (terminated !== undefined && terminated.exitCode !== 0) {
       // An OOM-killed process cannot report the cause, so its last message is unrelated.
-      const killed = ended.reason === 'OOMKilled' ? `OOMKilled: it needed more memory than ${limitOf(name, spec)}` : '';
-      const words = killed || (ended.message ?? ended.reason ?? '').trim().split('\n').at(-1);
-      return [`${name} ended with ${ended.exitCode}: ${words}`];
+      const killed =
+        terminated.reason === 'OOMKilled' ? `OOMKilled: it needed more memory than ${memoryLimit(name, spec)}` : '';
+      const detail = killed || (terminated.message ?? terminated.reason ?? '').trim().split('\n').at(-1);
+      return [`${name} ended with ${terminated.exitCode}: ${detail}`];
     }
     const { reason, message } = state?.waiting ?? {};
     // Omit the kubelet's message, which changes on every attempt and would cause a status update each time.
@@ -35,7 +36,7 @@ export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedS
   return {
     state: status?.phase === 'Succeeded' ? 'succeeded' : status?.phase === 'Failed' ? 'failed' : 'running',
     report: status?.containerStatuses?.[0]?.state?.terminated?.message,
-    trouble: troubles[0] ?? status?.message,
-    madeFrom: metadata.annotations?.[ANNOTATIONS.restoring],
+    problem: problems[0] ?? status?.message,
+    createdFrom: metadata.annotations?.[ANNOTATIONS.restoring],
   };
 };

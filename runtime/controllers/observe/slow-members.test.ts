@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { pause } from '../../ports/clock.ts';
+import { sleep } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
@@ -34,11 +34,11 @@ const podOf = (n: number): Stored<Pod> => ({
 });
 
 /** Observes nine members that respond to every request as given, and returns the elapsed time. */
-const observed = async (answer: { readonly afterMs: number; readonly reason: EtcdErrorReason }): Promise<number> => {
+const observed = async (response: { readonly afterMs: number; readonly reason: EtcdErrorReason }): Promise<number> => {
   const clock = fakeClock();
-  const ask = async ({ signal, deadlineMs = 2_000 }: EtcdCall = {}): Promise<never> => {
-    await pause(clock, Math.min(answer.afterMs, deadlineMs), signal);
-    const reason = signal?.aborted === true ? 'Cancelled' : answer.afterMs > deadlineMs ? 'Timeout' : answer.reason;
+  const request = async ({ signal, deadlineMs = 2_000 }: EtcdCall = {}): Promise<never> => {
+    await sleep(clock, Math.min(response.afterMs, deadlineMs), signal);
+    const reason = signal?.aborted === true ? 'Cancelled' : response.afterMs > deadlineMs ? 'Timeout' : response.reason;
     throw new EtcdError({ reason, operation: 'status', url: 'http://member', detail: '', mayHaveHappened: false });
   };
   const pods = Array.from({ length: 9 }, (_, n) => podOf(n));
@@ -53,10 +53,10 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
       login: () => ({ accepted: 'none' }),
       // The member rejects every password, and there is always another one to try.
       tryNextLogin: () => true,
-      tryNextAuthorities: () => true,
-      client: () => ({ status: ask }) as unknown as EtcdMemberClient,
+      tryNextCABundle: () => true,
+      client: () => ({ status: request }) as unknown as EtcdMemberClient,
     },
-    probe: { metrics: (_: string, call: EtcdCall) => ask(call) },
+    probe: { metrics: (_: string, call: EtcdCall) => request(call) },
     caches: {
       members: nothing,
       quorums: nothing,
@@ -74,18 +74,18 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
     clock,
     revisions: new Map(),
     lastSeen: new Map(),
-    silent: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])),
-    deeperLooks: [],
+    unresponsive: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])),
+    alarmProbes: [],
     deleted: new Set<string>(),
-    failedEarly: new WeakMap(),
+    earlyVolumeFailedAt: new WeakMap(),
   } as unknown as ControllerContext;
   let endedAt: number | undefined;
-  const look = observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {
+  const observation = observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {
     endedAt = clock.elapsed();
   });
   for (let n = 0; n < 1_000 && endedAt === undefined; n += 1) await clock.advance(500);
   assert.notEqual(endedAt, undefined, 'the observation did not finish');
-  await look;
+  await observation;
   assert.equal(clock.pending(), 0, 'no timers are left');
   return endedAt ?? 0;
 };

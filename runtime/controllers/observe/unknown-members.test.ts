@@ -31,7 +31,7 @@ const observed: Observed = {
   }),
 };
 
-const silence = async (reason?: EtcdErrorReason): Promise<never> => {
+const failProbe = async (reason?: EtcdErrorReason): Promise<never> => {
   throw new EtcdError({
     reason: reason ?? 'Unreachable',
     operation: 'metrics',
@@ -41,10 +41,10 @@ const silence = async (reason?: EtcdErrorReason): Promise<never> => {
   });
 };
 
-const lookedFor = (
+const search = (
   put: (store: ReturnType<typeof fakeKubeStore>) => void = () => {},
   {
-    metrics = () => silence(),
+    metrics = () => failProbe(),
     picture: input = observed,
   }: { metrics?: () => Promise<unknown>; picture?: Observed } = {},
 ) => {
@@ -60,7 +60,7 @@ const object = (name: string, metadata: object = {}, more: object = {}): Obj =>
 
 describe('the leftovers of an unknown member', () => {
   test('are empty if it has no objects and does not respond; a member with a foreign URL is skipped', async () => {
-    const found = await lookedFor((store) => {
+    const found = await search((store) => {
       store.put(resources.pods, object('demo-0-aaaaa'));
       store.put(
         resources.persistentvolumeclaims,
@@ -113,7 +113,7 @@ describe('the leftovers of an unknown member', () => {
     ],
   ] as [string, string, (store: ReturnType<typeof fakeKubeStore>) => void][]) {
     test(`include ${what}`, async () => {
-      assert.deepEqual((await lookedFor(put))[0]?.traces, known([trace]));
+      assert.deepEqual((await search(put))[0]?.traces, known([trace]));
     });
   }
 
@@ -127,7 +127,7 @@ describe('the leftovers of an unknown member', () => {
       lists += 1;
       return { items: [] };
     };
-    const ctx = { kube: { list }, probe: { metrics: () => silence() } } as unknown as ControllerContext;
+    const ctx = { kube: { list }, probe: { metrics: () => failProbe() } } as unknown as ControllerContext;
     const input = { ...observed, membership: known({ clusterId: 'c1', members }) };
     const found = await observeUnknownMembers(ctx, input, signal);
     assert.ok(found.length > 1 && found.every(({ traces }) => traces.known));
@@ -137,7 +137,7 @@ describe('the leftovers of an unknown member', () => {
   test('are unknown, rather than empty, while the API server does not respond', async () => {
     const ctx = {
       kube: { list: () => Promise.reject(new KubeError('Timeout', 'timed out')) },
-      probe: { metrics: () => silence() },
+      probe: { metrics: () => failProbe() },
     } as unknown as ControllerContext;
     const [found] = await observeUnknownMembers(ctx, observed, signal);
     assert.deepEqual(found?.traces, unknown('timed out'));
@@ -147,17 +147,17 @@ describe('the leftovers of an unknown member', () => {
 describe('an unknown member', () => {
   for (const [what, metrics, answers] of [
     ['is reachable if its metrics port responds', async () => ({}), true],
-    ['is reachable even if the response is malformed', () => silence('BrokenAnswer'), true],
-    ['is unreachable if its name does not resolve', () => silence('Unreachable'), false],
-    ['is unreachable if the request times out', () => silence('Timeout'), false],
+    ['is reachable even if the response is malformed', () => failProbe('BrokenAnswer'), true],
+    ['is unreachable if its name does not resolve', () => failProbe('Unreachable'), false],
+    ['is unreachable if the request times out', () => failProbe('Timeout'), false],
   ] as [string, () => Promise<unknown>, boolean][]) {
-    test(what, async () => assert.equal((await lookedFor(undefined, { metrics }))[0]?.answers, answers));
+    test(what, async () => assert.equal((await search(undefined, { metrics }))[0]?.answers, answers));
   }
 
   test('is not searched for during another membership change, which may be adding it', async () => {
     const operation = { id: 'o', kind: 'AddMember', since: '2030-01-01T00:00:00Z', step: 'begun' };
     const quorum = { uid: 'q', generation: 1, deleting: false, controllerUID: 'u', spec: {}, status: { operation } };
     const input = { ...observed, quorum: quorum as unknown as NonNullable<Observed['quorum']> };
-    assert.deepEqual(await lookedFor(undefined, { picture: input }), []);
+    assert.deepEqual(await search(undefined, { picture: input }), []);
   });
 });

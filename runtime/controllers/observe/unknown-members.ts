@@ -1,9 +1,9 @@
 /** Searches for the leftovers of members that etcd lists but that belong to no EtcdMember. */
 import { ANNOTATIONS, LABELS, PORTS, peerHost } from '../../../api/names.ts';
-import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedUnknownMember } from '../../core/cluster/observed.ts';
 import { classify } from '../../core/cluster/state.ts';
-import { type ListedIncarnation, listedIncarnation, unknownMembersIn } from '../../core/cluster/unknown-members.ts';
+import { findUnknownMembers, type ListedIncarnation, listedIncarnation } from '../../core/cluster/unknown-members.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import { type KubeObject, resources, type Stored } from '../../ports/kube.ts';
 import { type ControllerContext, kinds } from '../context.ts';
@@ -14,7 +14,7 @@ const PROBE_DEADLINE_MS = 1_000;
  * Any response means that the member is still running. No response is inconclusive, although a deleted Pod's name does
  * not resolve.
  */
-const answers = async (ctx: ControllerContext, host: string, signal: AbortSignal): Promise<boolean> => {
+const isReachable = async (ctx: ControllerContext, host: string, signal: AbortSignal): Promise<boolean> => {
   try {
     await ctx.probe.metrics(`http://${host}:${PORTS.metrics}`, { signal, deadlineMs: PROBE_DEADLINE_MS });
     return true;
@@ -37,7 +37,7 @@ type Objects = Awaited<ReturnType<typeof listAll>>;
  * Lists the objects that belong to the member. Labels can be edited, so names, hostnames and annotations are matched
  * too.
  */
-const tracesOf = (
+const findLeftovers = (
   { pods, volumes, members }: Objects,
   id: string,
   { member, token, name }: ListedIncarnation,
@@ -77,17 +77,17 @@ export const observeUnknownMembers = async (
   // Skip the expensive `classify` call in the usual case where every listed member is recorded.
   const recorded = new Set(members.map(({ status }) => status.memberID));
   if (membership.value.members.every(({ id }) => recorded.has(id))) return [];
-  const found = unknownMembersIn(classify(observed)).flatMap((unknownMember) => {
+  const found = findUnknownMembers(classify(observed)).flatMap((unknownMember) => {
     const incarnation = listedIncarnation(observed, unknownMember);
     return incarnation === undefined ? [] : [{ id: unknownMember.id, incarnation }];
   });
   if (found.length === 0) return [];
-  const objects: Fact<Objects> = await listAll(ctx, namespace, signal).then(known, unknownBy);
+  const objects: Fact<Objects> = await listAll(ctx, namespace, signal).then(known, unknownFromError);
   return Promise.all(
     found.map(async ({ id, incarnation }) => ({
       id,
-      traces: objects.known ? known(tracesOf(objects.value, id, incarnation)) : objects,
-      answers: await answers(ctx, peerHost(cluster, namespace, incarnation.name), signal),
+      traces: objects.known ? known(findLeftovers(objects.value, id, incarnation)) : objects,
+      answers: await isReachable(ctx, peerHost(cluster, namespace, incarnation.name), signal),
     })),
   );
 };

@@ -4,7 +4,7 @@
  * by name.
  */
 import { clusterLabels, incarnationName, LABELS, memberSelector, SEED_ROLE } from '../../../api/names.ts';
-import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedMember, ObservedUnlabelled } from '../../core/cluster/observed.ts';
 import { type KubeObject, type Resource, resources } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
@@ -15,19 +15,19 @@ type Missing = { readonly kind: ObservedUnlabelled['kind']; readonly member: str
  * Lists the Pods and volumes that are recorded in the members' statuses but missing from the caches. A paused cluster
  * has no Pods.
  */
-const missingOf = (members: readonly ObservedMember[], paused: boolean): readonly Missing[] =>
+const listMissing = (members: readonly ObservedMember[], paused: boolean): readonly Missing[] =>
   members.flatMap(({ name: member, status: { incarnation: token }, spec, pods, volumes }): Missing[] => {
     if (token === undefined) return [];
-    const isThere = (things: readonly { readonly incarnation: string }[]): boolean =>
-      things.some(({ incarnation }) => incarnation === token);
+    const isPresent = (objects: readonly { readonly incarnation: string }[]): boolean =>
+      objects.some(({ incarnation }) => incarnation === token);
     return [
-      ...(paused || isThere(pods) ? [] : [{ kind: 'Pod', member, token } as const]),
-      ...(spec.storage.medium === 'Memory' || isThere(volumes) ? [] : [{ kind: 'volume', member, token } as const]),
+      ...(paused || isPresent(pods) ? [] : [{ kind: 'Pod', member, token } as const]),
+      ...(spec.storage.medium === 'Memory' || isPresent(volumes) ? [] : [{ kind: 'volume', member, token } as const]),
     ];
   });
 
 /** Lists the cached Pods that lack a label from the Services' selector. */
-const unselected = ({ caches }: ControllerContext, cluster: ClusterName): readonly ObservedUnlabelled[] => {
+const listUnselectedPods = ({ caches }: ControllerContext, cluster: ClusterName): readonly ObservedUnlabelled[] => {
   const labels = memberSelector(cluster.name);
   return caches.pods
     .byIndex(clusterKey(cluster))
@@ -41,14 +41,14 @@ const unselected = ({ caches }: ControllerContext, cluster: ClusterName): readon
 };
 
 /** Returns unknown if fetching a volume fails, so that the volume is not considered lost. */
-export const unlabelledOf = async (
+export const observeUnlabelled = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   members: readonly ObservedMember[],
   paused: boolean,
   signal: AbortSignal,
 ): Promise<Fact<readonly ObservedUnlabelled[]>> => {
-  const look = async ({ kind, member, token }: Missing): Promise<readonly ObservedUnlabelled[]> => {
+  const fetchMissing = async ({ kind, member, token }: Missing): Promise<readonly ObservedUnlabelled[]> => {
     const resource = (kind === 'Pod' ? resources.pods : resources.persistentvolumeclaims) as Resource<KubeObject>;
     const { namespace } = cluster;
     const found = await ctx.kube.get({ resource, namespace, name: incarnationName(member, token) }, { signal });
@@ -61,12 +61,12 @@ export const unlabelledOf = async (
     return isKnown || LABELS.retained in present ? [] : [{ kind, name, uid, labels }];
   };
   try {
-    const looks = missingOf(members, paused).map((missing) =>
+    const results = listMissing(members, paused).map((missing) =>
       // If fetching a Pod fails, the controller recreates it, which fails harmlessly if it exists.
-      missing.kind === 'Pod' ? look(missing).catch(() => []) : look(missing),
+      missing.kind === 'Pod' ? fetchMissing(missing).catch(() => []) : fetchMissing(missing),
     );
-    return known([...unselected(ctx, cluster), ...(await Promise.all(looks)).flat()]);
+    return known([...listUnselectedPods(ctx, cluster), ...(await Promise.all(results)).flat()]);
   } catch (error) {
-    return unknownBy(error);
+    return unknownFromError(error);
   }
 };

@@ -5,7 +5,7 @@ import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
 import { resources } from '../../ports/kube.ts';
 import { createMetrics } from '../manager/metrics.ts';
-import { keepCounting } from './counting.ts';
+import { runPolicyCounter } from './counting.ts';
 
 const MINUTE = 60_000;
 const { etcdclusters, etcdpolicies } = resources;
@@ -17,22 +17,22 @@ describe("the count of each policy's clusters", () => {
   });
 
   /** Sets up a controller that has just become leader. The policy `gold` is an hour old. */
-  const begin = async () => {
+  const setup = async () => {
     const clock = fakeClock();
     const fake = await startFakeKube({ now: clock.now });
     open.push(() => fake.close());
     fake.state.namespace('shop');
     const ended = new AbortController();
     const logged: string[] = [];
-    const note = (level: string) => (_: object, message: string) => void logged.push(`${level}: ${message}`);
+    const logAt = (level: string) => (_: object, message: string) => void logged.push(`${level}: ${message}`);
     const metrics = createMetrics();
     const policy = (name: string): void => {
       const creationTimestamp = new Date(clock.now() - 60 * MINUTE).toISOString();
       fake.state.put(etcdpolicies, { metadata: { name, creationTimestamp }, spec: { mode: 'Audit' } });
     };
     policy('gold');
-    const counting = keepCounting(
-      { kube: fake.kube, clock, metrics, log: { info: note('info'), warn: note('warn') } },
+    const counting = runPolicyCounter(
+      { kube: fake.kube, clock, metrics, log: { info: logAt('info'), warn: logAt('warn') } },
       ended.signal,
     );
     open.push(async () => {
@@ -71,12 +71,12 @@ describe("the count of each policy's clusters", () => {
   };
 
   test('is published in the status and metrics a minute after becoming leader, and then every five minutes', async () => {
-    const { fake, cluster, round, status, told } = await begin();
+    const { fake, cluster, round, status, told: metricLines } = await setup();
     cluster('a', { matched: ['gold'], violations: { gold: 'spec.tls missing' } });
     cluster('b', { matched: ['gold'], waiting: { gold: 'resources' } });
     assert.equal(await round(), MINUTE);
     assert.deepEqual(status(), { matched: 2, violating: 1, waiting: 1 });
-    assert.deepEqual(await told(), [
+    assert.deepEqual(await metricLines(), [
       'etcd_operator_policy_clusters{policy="gold",state="matched"} 2',
       'etcd_operator_policy_clusters{policy="gold",state="violating"} 1',
       'etcd_operator_policy_clusters{policy="gold",state="waiting"} 1',
@@ -88,7 +88,7 @@ describe("the count of each policy's clusters", () => {
   });
 
   test('is written only when it has changed, because each write reconciles every EtcdCluster', async () => {
-    const { fake, cluster, policy, round } = await begin();
+    const { fake, cluster, policy, round } = await setup();
     policy('silver');
     cluster('a', { matched: ['gold', 'silver'] });
     await round();
@@ -104,7 +104,7 @@ describe("the count of each policy's clusters", () => {
   });
 
   test('includes the clusters of all pages', async () => {
-    const { cluster, round, status } = await begin();
+    const { cluster, round, status } = await setup();
     for (let number = 0; number < 250; number++) cluster(`c${number}`, { matched: ['gold'] });
     await round();
     assert.equal(status()?.matched, 250);
@@ -115,16 +115,16 @@ describe("the count of each policy's clusters", () => {
     ['the clusters cannot be listed', { plural: 'etcdclusters', status: 403, reason: 'Forbidden' }],
   ] as const) {
     test(`keeps the last numbers and warns once while ${what}`, async () => {
-      const { fake, cluster, round, status, told, logged } = await begin();
+      const { fake, cluster, round, status, told: metricLines, logged } = await setup();
       cluster('a', { matched: ['gold'] });
       await round();
-      const before = await told();
+      const before = await metricLines();
       const { remove } = fake.inject.fault({ verb: 'list', times: 9, ...fault });
       cluster('b', { matched: ['gold'] });
       await round();
       await round();
       assert.equal(status()?.matched, 1);
-      assert.deepEqual(await told(), before);
+      assert.deepEqual(await metricLines(), before);
       assert.deepEqual(logged, [
         'warn: failed to count the EtcdClusters of each EtcdPolicy; retrying every five minutes',
       ]);
@@ -136,7 +136,7 @@ describe("the count of each policy's clusters", () => {
   }
 
   test('is deferred to the next round for a policy that has just been changed', async () => {
-    const { fake, cluster, round, status, logged } = await begin();
+    const { fake, cluster, round, status, logged } = await setup();
     cluster('a', { matched: ['gold'] });
     fake.inject.fault({ verb: 'patch', plural: 'etcdpolicies', status: 409, reason: 'Conflict' });
     await round();
@@ -147,11 +147,11 @@ describe("the count of each policy's clusters", () => {
   });
 
   test('is removed from the metrics when the policy is deleted, so that its alert resolves', async () => {
-    const { fake, cluster, round, told } = await begin();
+    const { fake, cluster, round, told: metricLines } = await setup();
     cluster('a', { matched: ['gold'], violations: { gold: 'x' } });
     await round();
     fake.state.delete(etcdpolicies, { name: 'gold' });
     await round();
-    assert.deepEqual(await told(), []);
+    assert.deepEqual(await metricLines(), []);
   });
 });

@@ -7,7 +7,7 @@
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import { countClusters, type PolicyCounts } from '../../core/policies/counts.ts';
-import { type Clock, pause } from '../../ports/clock.ts';
+import { type Clock, sleep } from '../../ports/clock.ts';
 import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { FIELD_MANAGER, type Log } from '../context.ts';
 import type { Metrics } from '../manager/metrics.ts';
@@ -26,7 +26,7 @@ const FIRST_ROUND_MS = 60_000;
 /** Parsing a page of 500 EtcdClusters would briefly block all reconciles. */
 const PAGES = { limit: 100, deadlineMs: 30_000 } as const;
 
-const record = async (
+const writeCounts = async (
   kube: CountingContext['kube'],
   { metadata: { name, uid, resourceVersion }, status }: Stored<EtcdPolicy>,
   counts: PolicyCounts,
@@ -59,14 +59,14 @@ const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: Abor
       metrics.policyClusters.set({ policy: policy.metadata.name, state }, count);
     }
   }
-  for (const { policy, counts } of counted) await record(kube, policy, counts, signal);
+  for (const { policy, counts } of counted) await writeCounts(kube, policy, counts, signal);
 };
 
 /** Counts periodically until the signal is aborted, and never rejects. Must run only on the leader. */
-export const keepCounting = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
+export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
   const { clock, log } = ctx;
   let failed = false;
-  await pause(clock, FIRST_ROUND_MS, signal);
+  await sleep(clock, FIRST_ROUND_MS, signal);
   while (!signal.aborted) {
     try {
       await countOnce(ctx, signal);
@@ -82,6 +82,6 @@ export const keepCounting = async (ctx: CountingContext, signal: AbortSignal): P
       }
       failed = true;
     }
-    await pause(clock, ROUND_MS, signal);
+    await sleep(clock, ROUND_MS, signal);
   }
 };

@@ -4,34 +4,34 @@ import { incarnationName } from '../../../api/names.ts';
 import { replacedIncarnation } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
-import { recoveryBegun, recoveryRecord } from '../../core/quorum-loss/recovery-record.ts';
+import { buildRecoveryOperation, recoveryRecord } from '../../core/quorum-loss/recovery-record.ts';
 import { seedPodName } from '../../core/restore/seeding.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import { resources } from '../../ports/kube.ts';
-import { EARLY_MS, otherPods, REMEMBERED } from '../restore/replaced-cluster.ts';
+import { listOtherPods, MAX_HISTORY, POSTPONED_RETRY_MS } from '../restore/replaced-cluster.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
-  claimSlot,
+  DELETION_REQUESTED,
   DONE,
   deleteAll,
   deletePods,
   type Outcome,
-  retain,
+  patchQuorumStatus,
+  reserveSlot,
+  retainVolume,
   type StepContext,
 } from '../writes.ts';
-import { type Compared, comparedData } from './compared-data.ts';
+import { compareData, type DataComparison } from './compared-data.ts';
 
 export const beginRecovery = async (stepCtx: StepContext, step: StepOf<'BeginRecovery'>): Promise<Outcome> => {
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: {
       id: randomUUID(),
       kind: 'RecoverQuorum',
       target: step.target,
       step: step.stored === undefined ? 'fencing' : 'filling',
       since: new Date(stepCtx.observed.now).toISOString(),
-      incarnation: stepCtx.ctx.drawToken(),
-      recovery: recoveryBegun(step),
+      incarnation: stepCtx.ctx.generateToken(),
+      recovery: buildRecoveryOperation(step),
     },
   });
   return DONE;
@@ -39,7 +39,7 @@ export const beginRecovery = async (stepCtx: StepContext, step: StepOf<'BeginRec
 
 export const fence = async (stepCtx: StepContext, step: StepOf<'Fence'>): Promise<Outcome> => {
   await deletePods(stepCtx, step.pods);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };
 
 export const advanceRecovery = async (stepCtx: StepContext, step: StepOf<'AdvanceRecovery'>): Promise<Outcome> => {
@@ -47,10 +47,11 @@ export const advanceRecovery = async (stepCtx: StepContext, step: StepOf<'Advanc
   if (operation?.recovery === undefined) return DONE;
   const { target = '', incarnation = '' } = operation;
   const own = [incarnationName(target, incarnation), seedPodName(target, incarnation)];
-  const left = step.to === 'fencing' ? [] : await otherPods(stepCtx, own);
-  if (left.length > 0) return { was: 'early', recheckMs: EARLY_MS, why: `${left.join(', ')} still exist` };
+  const remaining = step.to === 'fencing' ? [] : await listOtherPods(stepCtx, own);
+  if (remaining.length > 0)
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
   const { revision, snapshot, takenAt } = step;
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: {
       ...operation,
       step: step.to,
@@ -74,20 +75,20 @@ export const completeRecovery = async (stepCtx: StepContext, step: StepOf<'Compl
   const member = observed.members.find(({ name }) => name === target);
   // Drop the EtcdMember's reference to the seed Pod, which has been deleted.
   if (member !== undefined) {
-    await claimSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
+    await reserveSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
   const entry = recoveryRecord(operation, operation.recovery, step, {
     now: observed.now,
     lostAt: decision.clusterState.quorum?.status.loss?.since,
   });
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
     loss: undefined,
     survivors: undefined,
     snapshots: undefined,
     furthest: undefined,
-    recovered: [...recovered, entry].slice(-REMEMBERED),
+    recovered: [...recovered, entry].slice(-MAX_HISTORY),
   });
   return DONE;
 };
@@ -101,43 +102,48 @@ export const abandonRecovery = async (stepCtx: StepContext, step: StepOf<'Abando
   if (member !== undefined && operation?.recovery !== undefined) {
     const token = replacedIncarnation(operation);
     const refs = token === undefined ? [] : incarnationRefs({ member: member.name, token, spec: member.spec });
-    await claimSlot(stepCtx, member, refs);
+    await reserveSlot(stepCtx, member, refs);
   }
-  await changeQuorum(stepCtx, { operation: undefined });
-  return ASKED_TO_GO;
+  await patchQuorumStatus(stepCtx, { operation: undefined });
+  return DELETION_REQUESTED;
 };
 
 /** Returns the name of an EtcdRestore that still refers to one of these volumes, bypassing the cache. */
-const referring = async (
+const findReferringRestore = async (
   { ctx, observed, signal }: StepContext,
   volumes: readonly ObjectName[],
 ): Promise<string | undefined> => {
   const { items } = await ctx.kube.list(resources.etcdrestores, { namespace: observed.namespace, signal });
-  const given = observed.members
+  const clusterIDs = observed.members
     .flatMap((member) => member.volumes)
     .filter(({ uid }) => volumes.some((volume) => volume.uid === uid))
     .map(({ clusterID }) => clusterID);
-  return items.find(({ spec, status }) => status?.phase !== 'Failed' && given.includes(spec.clusterID))?.metadata.name;
+  return items.find(({ spec, status }) => status?.phase !== 'Failed' && clusterIDs.includes(spec.clusterID))?.metadata
+    .name;
 };
 
 export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'>): Promise<Outcome> => {
-  const restore = await referring(stepCtx, step.volumes);
+  const restore = await findReferringRestore(stepCtx, step.volumes);
   if (restore !== undefined) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restore} still refers to the replaced volumes` };
+    return {
+      was: 'early',
+      recheckMs: POSTPONED_RETRY_MS,
+      why: `EtcdRestore ${restore} still refers to the replaced volumes`,
+    };
   }
-  let compared: Compared | undefined;
+  let compared: DataComparison | undefined;
   try {
-    compared = await comparedData(stepCtx);
+    compared = await compareData(stepCtx);
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    return { was: 'early', recheckMs: EARLY_MS, why: error.message };
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: error.message };
   }
   if (compared === undefined)
-    return { was: 'early', recheckMs: EARLY_MS, why: "the members' data cannot be compared yet" };
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: "the members' data cannot be compared yet" };
   if (compared.differing.length > 0) {
     return {
       was: 'refused',
-      fault: {
+      cause: {
         reason: 'DataCorrupt',
         message: `the data of ${compared.differing.join(', ')} differs from that of the other members at revision ${compared.revision}; the volumes of the lost cluster are kept`,
       },
@@ -146,7 +152,7 @@ export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'
   const recovered = stepCtx.decision.clusterState.quorum?.status.recovered ?? [];
   const last = recovered.at(-1);
   if (last !== undefined && last.verifiedAt === undefined) {
-    await changeQuorum(stepCtx, {
+    await patchQuorumStatus(stepCtx, {
       recovered: [
         ...recovered.slice(0, -1),
         {
@@ -157,11 +163,11 @@ export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'
       ],
     });
   }
-  await Promise.all(step.volumes.filter((volume) => volume.retain).map((volume) => retain(stepCtx, volume)));
+  await Promise.all(step.volumes.filter((volume) => volume.retain).map((volume) => retainVolume(stepCtx, volume)));
   await deleteAll(
     stepCtx,
     resources.persistentvolumeclaims,
     step.volumes.filter((volume) => !volume.retain),
   );
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 };

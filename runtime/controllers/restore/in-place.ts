@@ -7,23 +7,23 @@ import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Step, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
-import { highest } from '../../core/restore/in-place.ts';
+import { maxRevision } from '../../core/restore/in-place.ts';
 import { seedPodName } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import {
-  ASKED_TO_GO,
-  changeQuorum,
-  claimSlot,
+  DELETION_REQUESTED,
   DONE,
   deleteAll,
   deletePods,
   type Outcome,
+  patchQuorumStatus,
+  reserveSlot,
   type StepContext,
 } from '../writes.ts';
-import { EARLY_MS, otherPods, REMEMBERED } from './replaced-cluster.ts';
+import { listOtherPods, MAX_HISTORY, POSTPONED_RETRY_MS } from './replaced-cluster.ts';
 import { seed } from './seed.ts';
 
-const isThere = async (
+const restoreExists = async (
   { ctx, observed, signal }: StepContext,
   restore: { name: string; uid: string },
 ): Promise<boolean> => {
@@ -32,15 +32,15 @@ const isThere = async (
   return stored?.metadata.uid === restore.uid && stored.metadata.deletionTimestamp === undefined;
 };
 
-const instant = ({ observed }: StepContext): string => new Date(observed.now).toISOString();
+const timestamp = ({ observed }: StepContext): string => new Date(observed.now).toISOString();
 
 /** Returns the restore history with the current restore appended. */
-const ended = (
+const appendPastRestore = (
   stepCtx: StepContext,
-  of: EtcdQuorumRestoring,
+  restoring: EtcdQuorumRestoring,
   end: Pick<EtcdQuorumPastRestore, 'outcome' | 'reason' | 'message' | 'clusterID' | 'revisionAfter' | 'revisionBefore'>,
 ): EtcdQuorumPastRestore[] => {
-  const { id, restore, restoreUID, uri, clusterID, since, stoppedAt, revisionBefore, verified } = of;
+  const { id, restore, restoreUID, uri, clusterID, since, stoppedAt, revisionBefore, verified } = restoring;
   const past = stepCtx.decision.clusterState.quorum?.status.pastRestores ?? [];
   return [
     ...past,
@@ -50,32 +50,32 @@ const ended = (
       restoreUID,
       uri,
       since,
-      at: instant(stepCtx),
+      at: timestamp(stepCtx),
       lostClusterID: clusterID,
       ...present({ stoppedAt, revisionBefore, verified }),
       ...end,
     },
-  ].slice(-REMEMBERED);
+  ].slice(-MAX_HISTORY);
 };
 
 /** Wraps a step handler that needs a restore in progress. The handler is skipped if the status records none. */
 const duringRestore =
   <Do extends Step['do']>(
-    carryOut: (stepCtx: StepContext, step: StepOf<Do>, restoring: EtcdQuorumRestoring) => Promise<Outcome>,
+    handler: (stepCtx: StepContext, step: StepOf<Do>, restoring: EtcdQuorumRestoring) => Promise<Outcome>,
   ) =>
   async (stepCtx: StepContext, step: StepOf<Do>): Promise<Outcome> => {
     const { restoring } = stepCtx.decision.clusterState.quorum?.status ?? {};
-    return restoring === undefined ? DONE : carryOut(stepCtx, step, restoring);
+    return restoring === undefined ? DONE : handler(stepCtx, step, restoring);
   };
 
 export const beginRestoreInPlace = async (
   stepCtx: StepContext,
   step: StepOf<'BeginRestoreInPlace'>,
 ): Promise<Outcome> => {
-  if (!(await isThere(stepCtx, step.restore))) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${step.restore.name} has been deleted` };
+  if (!(await restoreExists(stepCtx, step.restore))) {
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${step.restore.name} has been deleted` };
   }
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     restoring: {
       id: randomUUID(),
       restore: step.restore.name,
@@ -83,9 +83,9 @@ export const beginRestoreInPlace = async (
       uri: step.uri,
       clusterID: step.clusterID,
       target: step.target,
-      incarnation: stepCtx.ctx.drawToken(),
+      incarnation: stepCtx.ctx.generateToken(),
       bump: String(step.bump),
-      since: instant(stepCtx),
+      since: timestamp(stepCtx),
     },
   });
   return DONE;
@@ -107,27 +107,27 @@ export const prepareRestore = duringRestore<'PrepareRestore'>(async (stepCtx, st
   if (outcome.was !== 'refused') return outcome;
   // A quota or policy rejected the Pod or volume. Fail the restore, so that the cluster's other work is not blocked
   // until a user fixes that.
-  await changeQuorum(stepCtx, {
-    restoring: { ...restoring, failed: outcome.fault.message, failedReason: outcome.fault.reason },
+  await patchQuorumStatus(stepCtx, {
+    restoring: { ...restoring, failed: outcome.cause.message, failedReason: outcome.cause.reason },
   });
   return DONE;
 });
 
 export const prepareElsewhere = duringRestore<'PrepareElsewhere'>(async (stepCtx, { target, bump }, restoring) => {
   const { verified: _, ...begun } = restoring;
-  await changeQuorum(stepCtx, {
-    restoring: { ...begun, target, incarnation: stepCtx.ctx.drawToken(), bump: String(bump) },
+  await patchQuorumStatus(stepCtx, {
+    restoring: { ...begun, target, incarnation: stepCtx.ctx.generateToken(), bump: String(bump) },
   });
   return DONE;
 });
 
 export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, step, restoring) => {
   const { revision, keys, sha256, sizeBytes, etcdVersion, clusterID, hash } = step.verified;
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     restoring: {
       ...restoring,
       verified: {
-        at: instant(stepCtx),
+        at: timestamp(stepCtx),
         revision: String(revision),
         keys: String(keys),
         sha256,
@@ -140,16 +140,16 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, st
 });
 
 export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, restoring) => {
-  if (!(await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} has been deleted` };
+  if (!(await restoreExists(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))) {
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} has been deleted` };
   }
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: {
       id: restoring.id,
       kind: 'RestoreInPlace',
       target: step.target,
       step: 'stopping',
-      since: instant(stepCtx),
+      since: timestamp(stepCtx),
       incarnation: step.incarnation,
     },
   });
@@ -158,25 +158,26 @@ export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, 
 
 export const stopReplaced = duringRestore<'StopReplaced'>(async (stepCtx, step) => {
   await deletePods(stepCtx, step.pods);
-  return ASKED_TO_GO;
+  return DELETION_REQUESTED;
 });
 
-export const noteReached = duringRestore<'NoteReached'>(async (stepCtx, step, restoring) => {
-  await changeQuorum(stepCtx, { restoring: { ...restoring, revisionBefore: String(step.revision) } });
+export const recordReachedRevision = duringRestore<'NoteReached'>(async (stepCtx, step, restoring) => {
+  await patchQuorumStatus(stepCtx, { restoring: { ...restoring, revisionBefore: String(step.revision) } });
   return DONE;
 });
 
 export const startRestored = duringRestore<'StartRestored'>(async (stepCtx, _, restoring) => {
   const { operation } = stepCtx.decision.clusterState.quorum?.status ?? {};
-  const left = await otherPods(stepCtx, [
+  const remaining = await listOtherPods(stepCtx, [
     incarnationName(restoring.target, restoring.incarnation),
     seedPodName(restoring.target, restoring.incarnation),
   ]);
-  if (left.length > 0) return { was: 'early', recheckMs: EARLY_MS, why: `${left.join(', ')} still exist` };
+  if (remaining.length > 0)
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
   if (operation === undefined) return DONE;
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: { ...operation, step: 'starting' },
-    restoring: { ...restoring, stoppedAt: instant(stepCtx) },
+    restoring: { ...restoring, stoppedAt: timestamp(stepCtx) },
   });
   return DONE;
 });
@@ -185,7 +186,7 @@ export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(as
   const { observed } = stepCtx;
   const member = observed.members.find(({ name }) => name === restoring.target);
   if (member !== undefined) {
-    await claimSlot(
+    await reserveSlot(
       stepCtx,
       member,
       incarnationRefs({ member: restoring.target, token: restoring.incarnation, spec: member.spec }),
@@ -196,12 +197,12 @@ export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(as
   const floors = observed.members
     .flatMap(({ volumes }) => volumes)
     .flatMap(({ clusterID, revisionFloor }) => (clusterID === restoring.clusterID ? [revisionFloor ?? 0n] : []));
-  const last = highest([...floors, BigInt(restoring.revisionBefore ?? '0')]);
-  await changeQuorum(stepCtx, {
+  const last = maxRevision([...floors, BigInt(restoring.revisionBefore ?? '0')]);
+  await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
     restoring: undefined,
-    pastRestores: ended(stepCtx, restoring, {
+    pastRestores: appendPastRestore(stepCtx, restoring, {
       outcome: 'Complete',
       clusterID: step.clusterID,
       revisionBefore: String(last),
@@ -217,18 +218,18 @@ export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step
   if (
     step.unwanted &&
     restoring.failed === undefined &&
-    (await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))
+    (await restoreExists(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))
   ) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} still exists` };
+    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} still exists` };
   }
   // Record the failure before deleting anything, so that after a crash no reconcile continues a restore whose volume or
   // Pod has been deleted.
   if (restoring.failed === undefined && !step.done) {
-    await changeQuorum(stepCtx, { restoring: { ...restoring, failed: step.why, failedReason: step.reason } });
+    await patchQuorumStatus(stepCtx, { restoring: { ...restoring, failed: step.why, failedReason: step.reason } });
   }
   await deleteAll(stepCtx, resources.pods, step.pods);
   await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
-  if (!step.done) return ASKED_TO_GO;
+  if (!step.done) return DELETION_REQUESTED;
   const slot = decision.clusterState.slots.find(({ member }) => member.name === restoring.target);
   const starting = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
   // Point the EtcdMember back to the member's original Pod and volume.
@@ -238,16 +239,16 @@ export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step
         ?.volumes.find(({ clusterID, deleting }) => clusterID === restoring.clusterID && !deleting)?.incarnation
     : slot?.incarnation;
   if (slot !== undefined && own !== undefined) {
-    await claimSlot(
+    await reserveSlot(
       stepCtx,
       slot.member,
       incarnationRefs({ member: restoring.target, token: own, spec: slot.member.spec }),
     );
   }
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     ...(operation?.kind === 'RestoreInPlace' ? { operation: undefined } : {}),
     restoring: undefined,
-    pastRestores: ended(stepCtx, restoring, { outcome: 'Failed', reason: step.reason, message: step.why }),
+    pastRestores: appendPastRestore(stepCtx, restoring, { outcome: 'Failed', reason: step.reason, message: step.why }),
   });
   return DONE;
 });

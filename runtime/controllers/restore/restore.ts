@@ -6,18 +6,26 @@ import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { REVISION_BUMP } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
-import { ASKED_TO_GO, changeQuorum, claimSlot, DONE, deleteAll, type Outcome, type StepContext } from '../writes.ts';
+import {
+  DELETION_REQUESTED,
+  DONE,
+  deleteAll,
+  type Outcome,
+  patchQuorumStatus,
+  reserveSlot,
+  type StepContext,
+} from '../writes.ts';
 import { seed } from './seed.ts';
 
 export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRestore'>): Promise<Outcome> => {
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: {
       id: randomUUID(),
       kind: 'Restore',
       target: step.target,
       step: 'filling',
       since: new Date(stepCtx.observed.now).toISOString(),
-      incarnation: stepCtx.ctx.drawToken(),
+      incarnation: stepCtx.ctx.generateToken(),
       recovery: { source: step.uri, clusterID: '', revision: '0' },
     },
   });
@@ -30,7 +38,7 @@ export const seedFromSnapshot = (stepCtx: StepContext, step: StepOf<'SeedFromSna
 export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'AdvanceRestore'>): Promise<Outcome> => {
   const operation = stepCtx.decision.clusterState.quorum?.status.operation;
   if (operation?.recovery === undefined) return DONE;
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     operation: {
       ...operation,
       step: 'starting',
@@ -48,10 +56,10 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
   const member = observed.members.find(({ name }) => name === target);
   // Drop the EtcdMember's reference to the seed Pod, which has been deleted.
   if (member !== undefined) {
-    await claimSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
+    await reserveSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
   const { source, revision, snapshot } = operation.recovery;
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
     restored: {
@@ -70,13 +78,13 @@ export const abandonRestore = async (stepCtx: StepContext, step: StepOf<'Abandon
   // Record the abandonment before deleting anything, so that after a crash no reconcile continues a restore whose
   // volume or Pod has been deleted.
   if (operation !== undefined && operation.step !== 'abandoned' && !step.done) {
-    await changeQuorum(stepCtx, { operation: { ...operation, step: 'abandoned' } });
+    await patchQuorumStatus(stepCtx, { operation: { ...operation, step: 'abandoned' } });
   }
   await deleteAll(stepCtx, resources.pods, step.pods);
   await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
-  if (!step.done) return ASKED_TO_GO;
+  if (!step.done) return DELETION_REQUESTED;
   const member = stepCtx.observed.members.find(({ name }) => name === operation?.target);
-  if (member !== undefined) await claimSlot(stepCtx, member, []);
-  await changeQuorum(stepCtx, { operation: undefined });
+  if (member !== undefined) await reserveSlot(stepCtx, member, []);
+  await patchQuorumStatus(stepCtx, { operation: undefined });
   return DONE;
 };

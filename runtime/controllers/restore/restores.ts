@@ -4,20 +4,20 @@ import type { EtcdRestore, EtcdRestoreStatus } from '../../../api/generated/etcd
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedSeed } from '../../core/cluster/observed.ts';
-import { isAway } from '../../core/repair/lost-nodes.ts';
+import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { restoreStatus } from '../../core/restore/restore-report.ts';
-import { sourceOf } from '../../core/restore/restores.ts';
+import { resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ControllerContext, clusterKey } from '../context.ts';
-import { hostOf } from '../observe/nodes.ts';
+import { observeNodeByName } from '../observe/nodes.ts';
 import { unschedulable } from '../observe/pods.ts';
 import { observedSeed } from '../observe/seed-pods.ts';
 import { patchStatus } from '../status-patch.ts';
 
 export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
 
-export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 'announce' | 'agentImage'> & {
+export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 'recordEvent' | 'agentImage'> & {
   readonly caches: Pick<
     ControllerContext['caches'],
     'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots'
@@ -28,7 +28,7 @@ export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 
 
 const RETRY_MS = 200;
 
-const record = async (
+const updateRestoreStatus = async (
   ctx: RestoreContext,
   restore: Stored<EtcdRestore>,
   status: EtcdRestoreStatus,
@@ -45,7 +45,7 @@ const record = async (
   }
   if (ready === undefined || (ready.reason === old?.reason && phase === before?.phase)) return;
   ctx.log.info({ restore: `${namespace}/${name}`, phase, reason: ready.reason, message: ready.message }, 'restore');
-  ctx.announce(
+  ctx.recordEvent(
     { kind: 'EtcdRestore', name, namespace, uid },
     {
       type: phase === 'Failed' ? 'Warning' : 'Normal',
@@ -60,22 +60,24 @@ const record = async (
  * Returns the seed Pod's state. If the Pod is unschedulable, the scheduler's message explains why the restore has not
  * started.
  */
-const seedIn = (pod: Stored<Pod>): ObservedSeed | undefined => {
+const observeSeedPod = (pod: Stored<Pod>): ObservedSeed | undefined => {
   const observed = observedSeed(pod);
-  return observed === undefined ? undefined : { ...observed, trouble: observed.trouble ?? unschedulable(pod) };
+  return observed === undefined ? undefined : { ...observed, problem: observed.problem ?? unschedulable(pod) };
 };
 
 /** Maps the name of each of the cluster's Pods on an unavailable node to that node's name. */
-const podsAway = async (
+const findPodsOnUnavailableNodes = async (
   ctx: RestoreContext,
   cluster: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> => {
-  const placed = ctx.caches.pods
+  const scheduled = ctx.caches.pods
     .byIndex(cluster)
     .flatMap(({ metadata, spec }) => (spec?.nodeName === undefined ? [] : [[metadata.name, spec.nodeName] as const]));
-  const observed = await Promise.all(placed.map(async ([, node]) => isAway(await hostOf(ctx, node, signal))));
-  return new Map(placed.filter((_, index) => observed[index] === true));
+  const observed = await Promise.all(
+    scheduled.map(async ([, node]) => isNodeUnavailable(await observeNodeByName(ctx, node, signal))),
+  );
+  return new Map(scheduled.filter((_, index) => observed[index] === true));
 };
 
 /** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
@@ -97,17 +99,19 @@ export const reconcileRestore = async (
       : undefined;
   const cluster = clusterKey({ namespace, name: spec.clusterRef.name });
   const away =
-    restoring?.restoreUID === metadata.uid ? await podsAway(ctx, cluster, signal) : new Map<string, string>();
+    restoring?.restoreUID === metadata.uid
+      ? await findPodsOnUnavailableNodes(ctx, cluster, signal)
+      : new Map<string, string>();
   const next = restoreStatus({
     now: ctx.clock.now(),
     uid: metadata.uid,
     generation: metadata.generation ?? 0,
     clusterID: spec.clusterID,
     status,
-    source: sourceOf(spec, caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? '')),
+    source: resolveSource(spec, caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? '')),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
-    seed: seed === undefined ? undefined : seedIn(seed),
-    away: {
+    seed: seed === undefined ? undefined : observeSeedPod(seed),
+    unavailable: {
       seedNode: away.get(seed?.metadata.name ?? ''),
       members: [...away]
         .filter(([name]) => !isSeedPod({ name }))
@@ -127,7 +131,7 @@ export const reconcileRestore = async (
   });
   if (next === undefined) return undefined;
   try {
-    await record(ctx, restore, next, signal);
+    await updateRestoreStatus(ctx, restore, next, signal);
   } catch (error) {
     if (isKubeError(error, 'NotFound', 'Conflict')) return RETRY_MS;
     throw error;

@@ -5,11 +5,11 @@ import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';
 import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
-import { isKubeError, REFUSALS, resources } from '../../ports/kube.ts';
-import { rootSecretOf } from '../certificates/in-use-secrets.ts';
-import { claimSlot, createOnce, DONE, type Outcome, type StepContext } from '../writes.ts';
+import { isKubeError, REJECTION_REASONS, resources } from '../../ports/kube.ts';
+import { rootSecretName } from '../certificates/in-use-secrets.ts';
+import { createIfAbsent, DONE, type Outcome, reserveSlot, type StepContext } from '../writes.ts';
 
-export type SeedOf = {
+export type SeedOptions = {
   readonly member: ObjectName;
   readonly incarnation: string;
   readonly clusterToken: string;
@@ -31,13 +31,13 @@ const withAssumedAuth = ({ spec, status }: ObservedQuorum): Pick<ObservedQuorum,
  * Writes the references to the EtcdMember before creating the volume and then the seed Pod, so that no object exists
  * without a reference.
  */
-export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome> => {
+export const seed = async (stepCtx: StepContext, step: SeedOptions): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
   const { quorum } = decision.clusterState;
   const member = observed.members.find(({ uid }) => uid === step.member.uid);
   const { agentImage } = ctx;
   if (member === undefined) return DONE;
-  if (agentImage === undefined) return { was: 'refused', fault: agentImageUnknown };
+  if (agentImage === undefined) return { was: 'refused', cause: agentImageUnknown };
   const { name, spec } = member;
   const clusterUID = quorum?.controllerUID;
   // A reference to a missing Pod or volume counts as data loss, so do not reference an in-memory member's Pod yet: it
@@ -45,7 +45,7 @@ export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome>
   const refs =
     spec.volumeClaimTemplate === undefined ? [] : incarnationRefs({ member: name, token: step.incarnation, spec });
   const { beside = [] } = step;
-  await claimSlot(stepCtx, step.member, [
+  await reserveSlot(stepCtx, step.member, [
     ...beside,
     // If a member is still running in the slot, its Pod is the only member Pod that the EtcdMember may reference.
     ...(beside.length === 0 ? refs : refs.filter(({ kind }) => kind !== 'Pod')),
@@ -60,7 +60,7 @@ export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome>
       clusterUID,
     });
     if (volume !== undefined) {
-      await createOnce(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
+      await createIfAbsent(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
     }
     const pod = seedPod({
       namespace: observed.namespace,
@@ -73,7 +73,7 @@ export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome>
       credentials:
         quorum === undefined
           ? undefined
-          : rootSecretOf(
+          : rootSecretName(
               ctx.secrets,
               { namespace: observed.namespace, name: observed.cluster },
               withAssumedAuth(quorum),
@@ -81,12 +81,13 @@ export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome>
       agentImage,
       installation: ctx.installation,
       clusterUID,
-      madeFrom: step.source.from === 'snapshot' ? restoreRecord(step.source.location, member.restartHash) : undefined,
+      createdFrom:
+        step.source.from === 'snapshot' ? restoreRecord(step.source.location, member.restartHash) : undefined,
     });
-    await createOnce(stepCtx, resources.pods, ctx.caches.pods, pod);
+    await createIfAbsent(stepCtx, resources.pods, ctx.caches.pods, pod);
   } catch (error) {
-    if (!isKubeError(error, ...REFUSALS)) throw error;
-    return { was: 'refused', fault: { reason: 'PodRefused', message: error.message } };
+    if (!isKubeError(error, ...REJECTION_REASONS)) throw error;
+    return { was: 'refused', cause: { reason: 'PodRefused', message: error.message } };
   }
   return DONE;
 };

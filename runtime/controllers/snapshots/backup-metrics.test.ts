@@ -7,11 +7,11 @@ import type {
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { countEndings, createBackupMetrics, tellBackups } from './backup-metrics.ts';
+import { countCompletions, createBackupMetrics, updateBackupMetrics } from './backup-metrics.ts';
 
 const schedule = (name: string, status?: EtcdSnapshotScheduleStatus): Stored<EtcdSnapshotSchedule> =>
   ({ metadata: { name, namespace: 'shop' }, status }) as Stored<EtcdSnapshotSchedule>;
-const told = async (registry: Registry): Promise<string[]> =>
+const metricLines = async (registry: Registry): Promise<string[]> =>
   (await registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
 
 describe('backup metrics', () => {
@@ -27,16 +27,16 @@ describe('backup metrics', () => {
   test('report the timestamps of each schedule, and omit those that are not set', async () => {
     const registry = new Registry();
     const metrics = createBackupMetrics(registry);
-    tellBackups(metrics, [nightly, schedule('young')]);
-    const of = '{namespace="shop",schedule="nightly"}';
-    assert.deepEqual(await told(registry), [
-      `etcd_operator_backup_last_success_timestamp_seconds${of} ${Date.parse('2026-11-30T12:00:00Z') / 1_000}`,
-      `etcd_operator_backup_last_proof_timestamp_seconds${of} ${Date.parse('2026-11-29T12:00:00Z') / 1_000}`,
-      `etcd_operator_backup_last_proof_passed${of} 0`,
+    updateBackupMetrics(metrics, [nightly, schedule('young')]);
+    const labels = '{namespace="shop",schedule="nightly"}';
+    assert.deepEqual(await metricLines(registry), [
+      `etcd_operator_backup_last_success_timestamp_seconds${labels} ${Date.parse('2026-11-30T12:00:00Z') / 1_000}`,
+      `etcd_operator_backup_last_proof_timestamp_seconds${labels} ${Date.parse('2026-11-29T12:00:00Z') / 1_000}`,
+      `etcd_operator_backup_last_proof_passed${labels} 0`,
       'etcd_operator_backup_healthy{namespace="shop",schedule="nightly",reason="ProofFailed"} 0',
     ]);
-    tellBackups(metrics, []);
-    assert.deepEqual(await told(registry), [], 'a deleted schedule has no metrics');
+    updateBackupMetrics(metrics, []);
+    assert.deepEqual(await metricLines(registry), [], 'a deleted schedule has no metrics');
   });
 
   test('count each completion once, no matter how often the object changes afterwards', async () => {
@@ -55,9 +55,9 @@ describe('backup metrics', () => {
       [proven, proven],
       [proven, undefined],
     ] as const) {
-      countEndings(metrics, before, after);
+      countCompletions(metrics, before, after);
     }
-    assert.deepEqual(await told(registry), [
+    assert.deepEqual(await metricLines(registry), [
       'etcd_operator_snapshots_total{outcome="Complete",reason="SnapshotStored"} 1',
       'etcd_operator_proofs_total{outcome="Passed",reason="ProofPassed"} 1',
     ]);

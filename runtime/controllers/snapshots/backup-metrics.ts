@@ -56,17 +56,20 @@ export const createBackupMetrics = (registry: Registry) => {
 const seconds = (time: string): number => Date.parse(time) / 1_000;
 
 /** Updates the gauges of all schedules. It uses only cached objects, so a scrape sends no requests. */
-export const tellBackups = (metrics: BackupMetrics, schedules: readonly Stored<EtcdSnapshotSchedule>[]): void => {
+export const updateBackupMetrics = (
+  metrics: BackupMetrics,
+  schedules: readonly Stored<EtcdSnapshotSchedule>[],
+): void => {
   const { lastSuccess, lastProof, lastProofPassed, healthy } = metrics;
   for (const gauge of [lastSuccess, lastProof, lastProofPassed, healthy]) gauge.reset();
   for (const { metadata, status } of schedules) {
-    const of = { namespace: metadata.namespace ?? '', schedule: metadata.name };
-    if (status?.lastSuccessfulTime !== undefined) lastSuccess.set(of, seconds(status.lastSuccessfulTime));
-    if (status?.lastProvenTime !== undefined) lastProof.set(of, seconds(status.lastProvenTime));
-    if (status?.lastProof !== undefined) lastProofPassed.set(of, status.lastProof.result === 'Passed' ? 1 : 0);
+    const labels = { namespace: metadata.namespace ?? '', schedule: metadata.name };
+    if (status?.lastSuccessfulTime !== undefined) lastSuccess.set(labels, seconds(status.lastSuccessfulTime));
+    if (status?.lastProvenTime !== undefined) lastProof.set(labels, seconds(status.lastProvenTime));
+    if (status?.lastProof !== undefined) lastProofPassed.set(labels, status.lastProof.result === 'Passed' ? 1 : 0);
     const condition = status?.conditions?.find(({ type }) => type === 'BackupHealthy');
     if (condition !== undefined) {
-      healthy.set({ ...of, reason: condition.reason }, condition.status === 'True' ? 1 : 0);
+      healthy.set({ ...labels, reason: condition.reason }, condition.status === 'True' ? 1 : 0);
     }
   }
 };
@@ -74,7 +77,7 @@ export const tellBackups = (metrics: BackupMetrics, schedules: readonly Stored<E
 const isFinal = (phase: string | undefined): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** Counts a snapshot or restore test that finished between two versions of an EtcdSnapshot. */
-export const countEndings = (
+export const countCompletions = (
   metrics: BackupMetrics,
   before: EtcdSnapshot | undefined,
   after: EtcdSnapshot | undefined,

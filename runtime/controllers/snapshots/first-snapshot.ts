@@ -2,8 +2,8 @@
 import { RETRY_MS } from '../../core/cluster/rule.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { clusterKey } from '../context.ts';
-import { changeQuorum, DONE, type Outcome, type StepContext } from '../writes.ts';
-import { makeLastingSnapshot } from './last-snapshots.ts';
+import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
+import { createPermanentSnapshot } from './last-snapshots.ts';
 
 export const snapshotOldMembers = async (
   stepCtx: StepContext,
@@ -22,7 +22,7 @@ export const snapshotOldMembers = async (
       why: 'Crossplane has not yet created the EtcdSnapshotSchedule that defines the store',
     };
   }
-  await changeQuorum(stepCtx, { takingOver: { ...takingOver, snapshotFrom: [...sources] } });
-  await makeLastingSnapshot(ctx, cluster, { name, destination: schedule.spec.destination }, signal);
+  await patchQuorumStatus(stepCtx, { takingOver: { ...takingOver, snapshotFrom: [...sources] } });
+  await createPermanentSnapshot(ctx, cluster, { name, destination: schedule.spec.destination }, signal);
   return DONE;
 };

@@ -15,7 +15,7 @@ import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
 import { isKubeError, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';
-import { LOOK_AGAIN_MS, recorded, type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
+import { CONFLICT_RETRY_MS, type SnapshotContext, snapshotKind, tryWrite } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 
 export type LastSnapshotContext = SnapshotContext & {
@@ -26,7 +26,7 @@ export type LastSnapshotContext = SnapshotContext & {
  * Strips the fields that this reconciler does not read, because caching every EtcdCluster's spec and status would use a
  * lot of memory.
  */
-export const trimClaim = (etcdCluster: Stored<EtcdCluster>): void => {
+export const trimEtcdCluster = (etcdCluster: Stored<EtcdCluster>): void => {
   const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
   const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
   Object.assign(etcdCluster, {
@@ -39,16 +39,16 @@ export const trimClaim = (etcdCluster: Stored<EtcdCluster>): void => {
   });
 };
 
-const deletionOf = (
+const deletionPolicy = (
   { metadata }: Stored<EtcdCluster>,
   members: readonly Stored<EtcdMember>[],
 ): LastSnapshotObserved['deletion'] => {
   if (metadata.deletionTimestamp === undefined) return undefined;
   // Kubernetes records the propagation policy in these finalizers, but removes `orphan` once the EtcdCluster has no
   // dependents left.
-  const isFree = ({ metadata: { ownerReferences = [] } }: Stored<EtcdMember>): boolean =>
+  const isOrphaned = ({ metadata: { ownerReferences = [] } }: Stored<EtcdMember>): boolean =>
     !ownerReferences.some(({ controller }) => controller === true);
-  if (metadata.finalizers?.includes('orphan') === true || members.some(isFree)) return 'orphan';
+  if (metadata.finalizers?.includes('orphan') === true || members.some(isOrphaned)) return 'orphan';
   return metadata.finalizers?.includes('foregroundDeletion') === true ? 'foreground' : 'background';
 };
 
@@ -73,7 +73,7 @@ const observeEtcdCluster = async (
     .find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid));
   const snapshot = caches.snapshots.get(namespace, lastSnapshotName(name, uid));
   const held = finalizers.includes(LAST_SNAPSHOT_FINALIZER);
-  const deletion = deletionOf(etcdCluster, members);
+  const deletion = deletionPolicy(etcdCluster, members);
   return {
     now: ctx.clock.now(),
     cluster: name,
@@ -109,7 +109,7 @@ const setFinalizers = async (
 };
 
 /** Creates an EtcdSnapshot that is never deleted automatically. */
-export const makeLastingSnapshot = async (
+export const createPermanentSnapshot = async (
   {
     kube,
     caches,
@@ -138,7 +138,7 @@ export const makeLastingSnapshot = async (
 };
 
 /** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
-export const reconcileCluster = async (
+export const reconcileLastSnapshot = async (
   ctx: LastSnapshotContext,
   namespace: string,
   name: string,
@@ -148,26 +148,26 @@ export const reconcileCluster = async (
   if (etcdCluster === undefined) return undefined;
   const { step, event } = planLastSnapshot(await observeEtcdCluster(ctx, etcdCluster, signal));
   const { uid, finalizers = [] } = etcdCluster.metadata;
-  const tell = (): void => {
+  const emitEvent = (): void => {
     if (event === undefined) return;
-    ctx.announce({ kind: 'EtcdCluster', name, namespace, uid }, { ...event, action: 'Delete', essential: true });
+    ctx.recordEvent({ kind: 'EtcdCluster', name, namespace, uid }, { ...event, action: 'Delete', essential: true });
   };
   switch (step.do) {
     case 'Nothing':
       return undefined;
     case 'Wait':
-      tell();
+      emitEvent();
       return step.recheckMs;
     case 'Begin':
-      await makeLastingSnapshot(ctx, etcdCluster.metadata, step, signal);
-      tell();
-      return LOOK_AGAIN_MS;
+      await createPermanentSnapshot(ctx, etcdCluster.metadata, step, signal);
+      emitEvent();
+      return CONFLICT_RETRY_MS;
     case 'Hold':
     case 'Release': {
       const others = finalizers.filter((one) => one !== LAST_SNAPSHOT_FINALIZER);
       const next = step.do === 'Hold' ? [...others, LAST_SNAPSHOT_FINALIZER] : others;
-      if (!(await recorded(setFinalizers(ctx, etcdCluster, next, signal)))) return LOOK_AGAIN_MS;
-      tell();
+      if (!(await tryWrite(setFinalizers(ctx, etcdCluster, next, signal)))) return CONFLICT_RETRY_MS;
+      emitEvent();
       return undefined;
     }
   }

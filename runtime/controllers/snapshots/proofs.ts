@@ -3,7 +3,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, CONTAINER, ordinalOf } from '../../../api/names.ts';
+import { ANNOTATIONS, CONTAINER, parseOrdinal } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Fact, known, unknown } from '../../core/cluster/fact.ts';
@@ -27,25 +27,25 @@ import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import {
-  jobOf,
+  CONFLICT_RETRY_MS,
+  describeWaiting,
+  executeJobStep,
+  getOwnedJob,
   jobState,
-  LOOK_AGAIN_MS,
+  listJobPods,
   newestPod,
-  podsOfJob,
-  recorded,
   type SnapshotContext,
   startJob,
-  waitingOf,
-  withoutNewJob,
+  tryWrite,
   writeStatus,
 } from './snapshot-jobs.ts';
 
 /** The request annotation is copied into the status, so it is truncated to this length. */
 const MAX_REQUEST_LENGTH = 200;
 /** The restore test fails once etcd has restarted this many times on the restored data. */
-const RESTARTS = 2;
+const MAX_RESTARTS = 2;
 
-export const requestOf = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>): string | undefined =>
+export const proofRequest = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>): string | undefined =>
   metadata.annotations?.[ANNOTATIONS.prove]?.slice(0, MAX_REQUEST_LENGTH);
 
 const lastLines = (text: string | undefined): string => (text ?? '').trim().split('\n').slice(-3).join(' ').slice(-700);
@@ -53,13 +53,13 @@ const lastLines = (text: string | undefined): string => (text ?? '').trim().spli
 /**
  * Parses the agent's termination message, which holds its report or, if it could not write one, the tail of its log.
  */
-const agentWords = (container: string, message: string): ProofReport => {
+const parseAgentReport = (container: string, message: string): ProofReport => {
   try {
-    const said = JSON.parse(message) as Partial<ProofReport> | null;
-    if (said?.done === true && typeof said.revision === 'string' && Array.isArray(said.compared)) {
-      return said as ProofReport;
+    const report = JSON.parse(message) as Partial<ProofReport> | null;
+    if (report?.done === true && typeof report.revision === 'string' && Array.isArray(report.compared)) {
+      return report as ProofReport;
     }
-    if (said?.done === false) return { done: false, reason: String(said.reason), message: String(said.message) };
+    if (report?.done === false) return { done: false, reason: String(report.reason), message: String(report.message) };
   } catch {
     // The message is a log tail rather than a report, so use it as is.
   }
@@ -70,14 +70,14 @@ const agentWords = (container: string, message: string): ProofReport => {
   };
 };
 
-const etcdutlWords = (message: string): ProofReport => ({
+const parseEtcdutlFailure = (message: string): ProofReport => ({
   done: false,
   reason: /no space left/i.test(message) ? 'NoRoom' : 'Unrestorable',
   message: `etcdutl cannot restore the snapshot: ${lastLines(message)}`,
 });
 
 /** Returns the result of a finished Pod: the report of its first failed container, or else of its last container. */
-const reportOf = ({ status }: Stored<Pod>): ProofReport => {
+const readPodReport = ({ status }: Stored<Pod>): ProofReport => {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const ended = (name: string) => all.find((one) => one.name === name)?.state?.terminated;
   for (const name of [FETCH, RESTORE, COMPARE]) {
@@ -85,20 +85,20 @@ const reportOf = ({ status }: Stored<Pod>): ProofReport => {
     if (end === undefined || (end.exitCode === 0 && name !== COMPARE)) continue;
     if (end.reason === 'OOMKilled')
       return { done: false, reason: 'Unknown', message: `${name} ran out of memory and was killed` };
-    return name === RESTORE ? etcdutlWords(end.message ?? '') : agentWords(name, end.message ?? '');
+    return name === RESTORE ? parseEtcdutlFailure(end.message ?? '') : parseAgentReport(name, end.message ?? '');
   }
-  const words = [status?.reason, status?.message].filter((one) => one !== undefined).join(': ');
+  const detail = [status?.reason, status?.message].filter((one) => one !== undefined).join(': ');
   return {
     done: false,
     reason: 'Unknown',
-    message: `its Pod terminated: ${words === '' ? 'no reason was reported' : words}`,
+    message: `its Pod terminated: ${detail === '' ? 'no reason was reported' : detail}`,
   };
 };
 
 /** Describes how etcd exited on the restored data. Returns undefined while it is running or may still start. */
-const etcdEnded = (pod: Stored<Pod>): string | undefined => {
+const describeEtcdExit = (pod: Stored<Pod>): string | undefined => {
   const etcd: ContainerStatus | undefined = pod.status?.initContainerStatuses?.find(({ name }) => name === SERVE);
-  if (etcd === undefined || etcd.restartCount < RESTARTS) return undefined;
+  if (etcd === undefined || etcd.restartCount < MAX_RESTARTS) return undefined;
   const { message, exitCode, reason } = etcd.lastState?.terminated ?? {};
   if (reason === 'OOMKilled') return undefined;
   return `exit code ${exitCode ?? '?'}: ${lastLines(message)}`;
@@ -109,11 +109,12 @@ const observedProofJob = async (
   job: Stored<Job>,
   signal: AbortSignal,
 ): Promise<ObservedProofJob> => {
-  const pods = await podsOfJob(ctx, job, signal);
+  const pods = await listJobPods(ctx, job, signal);
   const ended = newestPod(pods.filter(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded'));
   const current = newestPod(pods.filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running'));
   const { state, message } = jobState(job);
-  const report: Fact<ProofReport> = ended === undefined ? unknown('its Pod no longer exists') : known(reportOf(ended));
+  const report: Fact<ProofReport> =
+    ended === undefined ? unknown('its Pod no longer exists') : known(readPodReport(ended));
   return {
     uid: job.metadata.uid,
     deleting: job.metadata.deletionTimestamp !== undefined,
@@ -122,15 +123,15 @@ const observedProofJob = async (
     state,
     message,
     report,
-    waiting: current === undefined ? undefined : waitingOf(current),
-    ended: current === undefined ? undefined : etcdEnded(current),
+    waiting: current === undefined ? undefined : describeWaiting(current),
+    crashOutput: current === undefined ? undefined : describeEtcdExit(current),
   };
 };
 
 const isProof = ({ metadata }: Stored<Job>): boolean => metadata.annotations?.[ANNOTATIONS.prove] !== undefined;
 
 /** Returns the name of another snapshot of the same cluster whose restore test is running. */
-const busyWith = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): string | undefined => {
+const findRunningProof = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): string | undefined => {
   const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
   return caches.jobs
     .byIndex(cluster)
@@ -160,7 +161,7 @@ const placementOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>
   // names.
   const member = caches.members
     .byIndex(cluster)
-    .find(({ metadata }) => ordinalOf(snapshot.spec.clusterRef.name, metadata.name) !== undefined);
+    .find(({ metadata }) => parseOrdinal(snapshot.spec.clusterRef.name, metadata.name) !== undefined);
   if (member === undefined) return { inMemory: false };
   const { template, storage, version, volumeClaimTemplate } = member.spec;
   const pod = template.spec as NonNullable<Pod['spec']>;
@@ -187,21 +188,21 @@ const observeProof = async (
   signal: AbortSignal,
 ): Promise<ProofObserved> => {
   const { metadata, status } = snapshot;
-  const job = jobOf(ctx, snapshot, proofJobName(metadata.name));
+  const job = getOwnedJob(ctx, snapshot, proofJobName(metadata.name));
   return {
     now: ctx.clock.now(),
     generation: metadata.generation ?? 0,
     deleting: metadata.deletionTimestamp !== undefined,
     status: status ?? {},
-    request: requestOf(snapshot),
+    request: proofRequest(snapshot),
     job: job !== undefined ? await observedProofJob(ctx, job, signal) : undefined,
     retention: retentionOf(ctx, snapshot),
-    busyWith: busyWith(ctx, snapshot),
+    busyWith: findRunningProof(ctx, snapshot),
     agentImage: ctx.agentImage,
   };
 };
 
-const record = async (
+const updateProofStatus = async (
   ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   status: EtcdSnapshotStatus,
@@ -209,17 +210,18 @@ const record = async (
 ): Promise<void> => {
   const { name, uid, namespace = '' } = snapshot.metadata;
   await writeStatus(ctx, snapshot, status, signal);
-  const provenIn = (of: EtcdSnapshotStatus | undefined) => of?.conditions?.find(({ type }) => type === 'Proven');
-  const proven = provenIn(status);
-  const before = provenIn(snapshot.status);
+  const findProvenCondition = (of: EtcdSnapshotStatus | undefined) =>
+    of?.conditions?.find(({ type }) => type === 'Proven');
+  const proven = findProvenCondition(status);
+  const before = findProvenCondition(snapshot.status);
   const repeated = proven?.reason === before?.reason && status.proof?.time === snapshot.status?.proof?.time;
   if (proven === undefined || repeated) return;
   const { reason, message = '' } = proven;
   ctx.log.info({ snapshot: `${namespace}/${name}`, reason, message }, 'proof');
-  const wrong = status.proof?.time !== snapshot.status?.proof?.time && status.proof?.result !== 'Passed';
-  ctx.announce(
+  const failed = status.proof?.time !== snapshot.status?.proof?.time && status.proof?.result !== 'Passed';
+  ctx.recordEvent(
     { kind: 'EtcdSnapshot', name, namespace, uid },
-    { type: wrong ? 'Warning' : 'Normal', reason: reason as Reason, message, action: 'Prove' },
+    { type: failed ? 'Warning' : 'Normal', reason: reason as Reason, message, action: 'Prove' },
   );
 };
 
@@ -235,8 +237,9 @@ export const reconcileProof = async (
   const { name, uid, namespace = '' } = snapshot.metadata;
   const observed = await observeProof(ctx, snapshot, signal);
   const { step, status } = planProof(observed);
-  if (status !== undefined && !(await recorded(record(ctx, snapshot, status, signal)))) return LOOK_AGAIN_MS;
-  if (step.do !== 'CreateJob') return withoutNewJob(ctx, { namespace, name: proofJobName(name) }, step, signal);
+  if (status !== undefined && !(await tryWrite(updateProofStatus(ctx, snapshot, status, signal))))
+    return CONFLICT_RETRY_MS;
+  if (step.do !== 'CreateJob') return executeJobStep(ctx, { namespace, name: proofJobName(name) }, step, signal);
   const stored = knownSnapshot(snapshot);
   const { sizeBytes } = snapshot.status?.artifact ?? {};
   if (stored?.sha256 === undefined || stored.etcdVersion === undefined || sizeBytes === undefined) {

@@ -15,7 +15,7 @@ import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
-import { requestOf } from './proofs.ts';
+import { proofRequest } from './proofs.ts';
 import { type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 
@@ -71,7 +71,7 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
         uid: one.metadata.uid,
         createdAt: milliseconds(one.metadata.creationTimestamp, now),
         deleting: one.metadata.deletionTimestamp !== undefined,
-        asked: requestOf(one) !== undefined,
+        proofRequested: proofRequest(one) !== undefined,
         status: one.status ?? {},
       }),
     ),
@@ -79,7 +79,7 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
   };
 };
 
-const record = async (
+const updateScheduleStatus = async (
   ctx: ScheduleContext,
   schedule: Stored<EtcdSnapshotSchedule>,
   status: EtcdSnapshotScheduleStatus,
@@ -93,7 +93,7 @@ const record = async (
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
     // For a new EtcdCluster, Crossplane may create the schedule shortly before the EtcdQuorum.
     if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
-    ctx.announce(
+    ctx.recordEvent(
       { kind: 'EtcdSnapshotSchedule', name, namespace, uid },
       {
         type: now.type === 'BackupHealthy' && now.status === 'False' ? 'Warning' : 'Normal',
@@ -169,7 +169,8 @@ export const reconcileSchedule = async (
       }
       return 1_000;
     }
-    if (status !== undefined) await record(ctx, schedule, withStored(status, snapshotsOf(ctx, schedule)), signal);
+    if (status !== undefined)
+      await updateScheduleStatus(ctx, schedule, withStored(status, snapshotsOf(ctx, schedule)), signal);
   } catch (error) {
     if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;

@@ -5,7 +5,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { type KubeObject, resources, type Stored } from '../../ports/kube.ts';
-import { jobOf, podsOfJob, type SnapshotContext } from './snapshot-jobs.ts';
+import { getOwnedJob, listJobPods, type SnapshotContext } from './snapshot-jobs.ts';
 
 const { signal } = new AbortController();
 const owner = (kind: string, uid: string, controller = true) => [
@@ -27,7 +27,7 @@ test('lists only the Pods that the Job controls, not others with its label', asy
     store.put(resources.pods, { metadata: { name, namespace: 'ns', labels, ownerReferences } } as never);
   }
   const ctx = { kube: kubeInProcess(store).kube } as unknown as SnapshotContext;
-  const pods = await podsOfJob(ctx, object<Job>('job'), signal);
+  const pods = await listJobPods(ctx, object<Job>('job'), signal);
   assert.deepEqual(
     pods.map(({ metadata }) => metadata.name),
     ['own'],
@@ -36,7 +36,7 @@ test('lists only the Pods that the Job controls, not others with its label', asy
 
 test('finds only a Job that the EtcdSnapshot controls', () => {
   const found = (job: Stored<Job>) =>
-    jobOf(
+    getOwnedJob(
       { caches: { jobs: { get: () => job } } } as unknown as SnapshotContext,
       object<EtcdSnapshot>('snapshot'),
       'x',

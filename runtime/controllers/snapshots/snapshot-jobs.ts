@@ -11,7 +11,7 @@ import { patchStatus } from '../status-patch.ts';
 
 export type SnapshotContext = Pick<
   ControllerContext,
-  'kube' | 'secrets' | 'clock' | 'log' | 'announce' | 'installation'
+  'kube' | 'secrets' | 'clock' | 'log' | 'recordEvent' | 'installation'
 > & {
   readonly caches: Pick<ControllerContext['caches'], 'quorums' | 'pods' | 'members'> & {
     readonly snapshots: Cache<EtcdSnapshot>;
@@ -32,7 +32,7 @@ const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: str
     true;
 
 /** Returns the named Job if it belongs to this EtcdSnapshot rather than to an earlier one with the same name. */
-export const jobOf = (
+export const getOwnedJob = (
   { caches }: SnapshotContext,
   { metadata: { namespace = '', uid } }: Stored<EtcdSnapshot>,
   name: string,
@@ -48,7 +48,7 @@ export const jobState = ({ status }: Stored<Job>): Pick<ObservedJob, 'state' | '
   return { state, message: failure?.message };
 };
 
-export const podsOfJob = async (
+export const listJobPods = async (
   ctx: SnapshotContext,
   { metadata: { namespace, uid } }: Stored<Job>,
   signal: AbortSignal,
@@ -68,7 +68,7 @@ export const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined
 /** Waiting reasons that are part of a normal Pod startup. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
-export const waitingOf = (pod: Stored<Pod>): string | undefined => {
+export const describeWaiting = (pod: Stored<Pod>): string | undefined => {
   const { status } = pod;
   const waiting = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
     .map(({ state }) => state?.waiting)
@@ -99,13 +99,13 @@ export const startJob = async ({ kube, caches }: SnapshotContext, job: Job, sign
 };
 
 /** The requeue delay after a write conflict. */
-export const LOOK_AGAIN_MS = 200;
+export const CONFLICT_RETRY_MS = 200;
 
 /**
  * Returns false if the write failed because the object was changed or deleted in the meantime, in which case the caller
  * requeues.
  */
-export const recorded = async (write: Promise<void>): Promise<boolean> => {
+export const tryWrite = async (write: Promise<void>): Promise<boolean> => {
   try {
     await write;
     return true;
@@ -119,7 +119,7 @@ export const recorded = async (write: Promise<void>): Promise<boolean> => {
  * Executes any step other than creating a Job. Returns the requeue delay in milliseconds, or undefined if no requeue is
  * needed.
  */
-export const withoutNewJob = async (
+export const executeJobStep = async (
   { kube }: SnapshotContext,
   job: { readonly namespace: string; readonly name: string },
   step:

@@ -3,14 +3,14 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { addressURL, clientURL, inUseName, LABELS } from '../../../api/names.ts';
+import { addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import {
   AGENT_PORT,
   SCHEDULE_LABEL,
-  type SnapshotJobOf,
+  type SnapshotJobOptions,
   snapshotJob,
   snapshotJobName,
 } from '../../core/snapshots/snapshot-job.ts';
@@ -23,21 +23,21 @@ import {
 } from '../../core/snapshots/snapshot-plan.ts';
 import { ManifestUnreadable, parseManifest } from '../../core/store/manifest.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { rootSecretOf } from '../certificates/in-use-secrets.ts';
+import { rootSecretName } from '../certificates/in-use-secrets.ts';
 import { clusterKey } from '../context.ts';
 import { isServing } from '../observe/pods.ts';
 import { reconcileProof } from './proofs.ts';
 import {
-  jobOf,
+  CONFLICT_RETRY_MS,
+  describeWaiting,
+  executeJobStep,
+  getOwnedJob,
   jobState,
-  LOOK_AGAIN_MS,
+  listJobPods,
   newestPod,
-  podsOfJob,
-  recorded,
   type SnapshotContext,
   startJob,
-  waitingOf,
-  withoutNewJob,
+  tryWrite,
   writeStatus,
 } from './snapshot-jobs.ts';
 
@@ -52,7 +52,7 @@ export const observedCluster = (
   const quorum = caches.quorums.get(namespace, name);
   if (quorum === undefined) return undefined;
   const { tls } = quorum.spec;
-  const rootSecret = rootSecretOf(secrets, { namespace, name }, quorum);
+  const rootSecret = rootSecretName(secrets, { namespace, name }, quorum);
   const uid = quorum.metadata.ownerReferences?.find(({ kind }) => kind === 'EtcdCluster')?.uid;
   const serving = caches.pods
     .byIndex(clusterKey({ namespace, name }))
@@ -70,10 +70,10 @@ export const observedCluster = (
     deleting: quorum.metadata.deletionTimestamp !== undefined,
     sources: serving.length === 0 && oldMembers.length > 0 ? snapshotFrom : serving,
     access: {
-      ...(tls?.client === undefined ? {} : { caSecret: inUseName(name, 'server') }),
+      ...(tls?.client === undefined ? {} : { caSecret: inUseSecretName(name, 'server') }),
       ...(tls?.client?.operatorClientSecretName === undefined
         ? {}
-        : { clientSecret: inUseName(name, 'operator-client') }),
+        : { clientSecret: inUseSecretName(name, 'operator-client') }),
       ...present({ rootSecret }),
     },
   };
@@ -102,11 +102,11 @@ export const parseReport = (
     return { done: false, reason: String(report.reason ?? 'Unknown'), message: String(report.message ?? '') };
   } catch (error) {
     const how = end === undefined ? '' : ` (${end.reason ?? 'Error'}, exit code ${end.exitCode})`;
-    const words = error instanceof ManifestUnreadable ? error.message : message.trim().split('\n').slice(-3).join(' ');
+    const detail = error instanceof ManifestUnreadable ? error.message : message.trim().split('\n').slice(-3).join(' ');
     return {
       done: false,
       reason: 'Unknown',
-      message: words === '' ? `the agent exited without a message${how}` : words,
+      message: detail === '' ? `the agent exited without a message${how}` : detail,
     };
   }
 };
@@ -118,11 +118,11 @@ const LOST_MS = 30_000;
 const isLost = ({ metadata }: Stored<Pod>, now: number): boolean =>
   metadata.deletionTimestamp !== undefined && now > Date.parse(metadata.deletionTimestamp) + LOST_MS;
 
-type JobSight = { readonly job: ObservedJob; readonly agent: string | undefined };
+type JobObservation = { readonly job: ObservedJob; readonly agent: string | undefined };
 
-const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: AbortSignal): Promise<JobSight> => {
+const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: AbortSignal): Promise<JobObservation> => {
   const { state, message: failure } = jobState(job);
-  const items = await podsOfJob(ctx, job, signal);
+  const items = await listJobPods(ctx, job, signal);
   const ended = newestPod(
     items.filter(({ status }) => status?.containerStatuses?.[0]?.state?.terminated !== undefined),
   );
@@ -137,8 +137,8 @@ const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: Abort
       state,
       message: failure,
       report: ended === undefined ? unknown('its Pod no longer exists') : known(parseReport(end?.message ?? '', end)),
-      waiting: current === undefined ? undefined : waitingOf(current),
-      lost:
+      waiting: current === undefined ? undefined : describeWaiting(current),
+      lostNode:
         current !== undefined && isLost(current, ctx.clock.now()) ? (current.spec?.nodeName ?? 'its node') : undefined,
     },
     agent: ip === undefined ? undefined : `${addressURL('http', ip, AGENT_PORT)}/progress`,
@@ -152,8 +152,8 @@ const observeSnapshot = async (
 ): Promise<SnapshotObserved> => {
   const { metadata, spec, status } = snapshot;
   const namespace = metadata.namespace ?? '';
-  const job = jobOf(ctx, snapshot, snapshotJobName(metadata.name));
-  const sight = job !== undefined ? await observedJob(ctx, job, signal) : undefined;
+  const job = getOwnedJob(ctx, snapshot, snapshotJobName(metadata.name));
+  const observation = job !== undefined ? await observedJob(ctx, job, signal) : undefined;
   return {
     now: ctx.clock.now(),
     name: metadata.name,
@@ -163,13 +163,13 @@ const observeSnapshot = async (
     spec,
     status: status ?? {},
     cluster: observedCluster(ctx, namespace, spec.clusterRef.name),
-    job: sight?.job,
-    progress: sight?.agent === undefined ? undefined : await ctx.askProgress(sight.agent, signal),
+    job: observation?.job,
+    progress: observation?.agent === undefined ? undefined : await ctx.askProgress(observation.agent, signal),
     agentImage: ctx.agentImage,
   };
 };
 
-const record = async (
+const updateSnapshotStatus = async (
   ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   status: EtcdSnapshotStatus,
@@ -181,7 +181,7 @@ const record = async (
   const before = snapshot.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready === undefined || ready.reason === before?.reason) return;
   ctx.log.info({ snapshot: `${namespace}/${name}`, reason: ready.reason, message: ready.message }, 'snapshot');
-  ctx.announce(
+  ctx.recordEvent(
     { kind: 'EtcdSnapshot', name, namespace, uid },
     {
       type: status.phase === 'Failed' ? 'Warning' : 'Normal',
@@ -193,7 +193,7 @@ const record = async (
 };
 
 /** Reads the current schedule, so that a retention policy that was relaxed after the snapshot started is respected. */
-const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): Pick<SnapshotJobOf, 'schedule'> => {
+const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): Pick<SnapshotJobOptions, 'schedule'> => {
   const name = metadata.labels?.[SCHEDULE_LABEL];
   if (name === undefined) return {};
   const schedule = ctx.caches.schedules.get(metadata.namespace ?? '', name);
@@ -213,8 +213,9 @@ export const reconcileSnapshot = async (
   if (snapshot.status?.phase === 'Complete') return reconcileProof(ctx, snapshot, signal);
   const observed = await observeSnapshot(ctx, snapshot, signal);
   const { step, status } = planSnapshot(observed);
-  if (status !== undefined && !(await recorded(record(ctx, snapshot, status, signal)))) return LOOK_AGAIN_MS;
-  if (step.do !== 'CreateJob') return withoutNewJob(ctx, { namespace, name: snapshotJobName(name) }, step, signal);
+  if (status !== undefined && !(await tryWrite(updateSnapshotStatus(ctx, snapshot, status, signal))))
+    return CONFLICT_RETRY_MS;
+  if (step.do !== 'CreateJob') return executeJobStep(ctx, { namespace, name: snapshotJobName(name) }, step, signal);
   const job = snapshotJob({
     namespace,
     name,

@@ -2,7 +2,7 @@
 import { present } from '../../../api/present.ts';
 import { knownOr } from '../../core/cluster/fact.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { changeQuorum, DONE, type Outcome, type StepContext } from '../writes.ts';
+import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
 
 export const beginTakeover = async (
   stepCtx: StepContext,
@@ -10,7 +10,7 @@ export const beginTakeover = async (
 ): Promise<Outcome> => {
   const since = new Date(stepCtx.observed.now).toISOString();
   const { peerAutoTLS } = stepCtx.observed.quorum?.spec.takeover ?? {};
-  await changeQuorum(stepCtx, {
+  await patchQuorumStatus(stepCtx, {
     clusterID,
     // A snapshot of the old members then needs the root password.
     ...(knownOr(stepCtx.observed.auth?.enabled, false) ? { authEnabled: true } : {}),

@@ -18,7 +18,7 @@ const RPC: Readonly<Partial<Record<keyof EtcdMemberClient, string>>> = {
 };
 
 /** Calls whose first argument is a member ID. */
-const ABOUT_MEMBER = new Set<string>(['memberPromote', 'memberRemove', 'moveLeader']);
+const MEMBER_ID_CALLS = new Set<string>(['memberPromote', 'memberRemove', 'moveLeader']);
 
 /** Classifies an error for the `error.type` attribute. */
 export const errorType = (error: unknown): string =>
@@ -50,11 +50,11 @@ const addressOf = (url: string): SpanAttributes => {
  * Wraps the context so that each write through it appends a span to `calls`. `now` returns milliseconds since the
  * epoch.
  */
-export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], now: () => number): ControllerContext => {
+export const withCallSpans = (ctx: ControllerContext, calls: FinishedSpan[], now: () => number): ControllerContext => {
   const { kube } = ctx;
-  const noted = async <T>(name: string, attributes: SpanAttributes, call: () => Promise<T>): Promise<T> => {
+  const traced = async <T>(name: string, attributes: SpanAttributes, call: () => Promise<T>): Promise<T> => {
     const startMs = now();
-    const note = (error?: unknown): void => {
+    const addSpan = (error?: unknown): void => {
       const status = error instanceof KubeError ? error.status : undefined;
       calls.push({
         name,
@@ -66,11 +66,11 @@ export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], no
       });
     };
     try {
-      const answer = await call();
-      note();
-      return answer;
+      const result = await call();
+      addSpan();
+      return result;
     } catch (error) {
-      note(error);
+      addSpan(error);
       throw error;
     }
   };
@@ -82,7 +82,7 @@ export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], no
   ): Promise<T> => {
     const { resource, name = '', namespace } = ref;
     const path = pathOf({ resource, name }, subresource, method === 'POST');
-    return noted(
+    return traced(
       `${method} ${path}`,
       {
         'http.request.method': method,
@@ -115,16 +115,16 @@ export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], no
         const own = target[method];
         const rpc = RPC[method];
         if (rpc === undefined || typeof own !== 'function') return own;
-        return (...given: unknown[]) =>
-          noted(
+        return (...args: unknown[]) =>
+          traced(
             rpc,
             {
               'rpc.system.name': 'grpc',
               'rpc.method': rpc,
               ...addressOf(inner.url),
-              ...(ABOUT_MEMBER.has(method) ? { 'etcd_operator.member.id': String(given[0]) } : {}),
+              ...(MEMBER_ID_CALLS.has(method) ? { 'etcd_operator.member.id': String(args[0]) } : {}),
             },
-            () => (own as (...given: unknown[]) => Promise<unknown>).apply(target, given),
+            () => (own as (...args: unknown[]) => Promise<unknown>).apply(target, args),
           );
       },
     });

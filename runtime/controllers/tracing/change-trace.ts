@@ -10,12 +10,12 @@ import type { Decision } from '../../core/plan.ts';
 import {
   type Change,
   type ChangeOutcome,
-  changeBegunBy,
-  outcomeRecorded,
-  outcomeSeen,
+  changeStartedBy,
+  observedOutcome,
   recordedChange,
+  recordedOutcome,
 } from '../../core/report/changes.ts';
-import { parentOf } from '../../core/report/traceparent.ts';
+import { readTraceParent } from '../../core/report/traceparent.ts';
 import { resources } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes, Trace, TraceContext } from '../../ports/tracing.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
@@ -34,18 +34,18 @@ export type ReconcileTrace = {
 };
 
 /** The pending span of one step or wait, which covers all reconciles that repeat it. */
-type Stretch = FinishedSpan & {
+type StepSpan = FinishedSpan & {
   readonly key: string;
   readonly attempts: number;
   readonly calls: readonly FinishedSpan[];
 };
 
-type Followed = { readonly change: Change; readonly trace: Trace | undefined; stretch: Stretch | undefined };
+type TrackedChange = { readonly change: Change; readonly trace: Trace | undefined; stepSpan: StepSpan | undefined };
 
-type Following = { recorded: Followed | undefined; observed: Followed | undefined };
+type TrackedChanges = { recorded: TrackedChange | undefined; observed: TrackedChange | undefined };
 
 /** The maximum number of call spans per step. Promoting a learner with a lot of data is retried for minutes. */
-const CALLS_KEPT = 64;
+const MAX_CALL_SPANS = 64;
 const PARENT_DEADLINE_MS = 2_000;
 
 const hex = (text: string, digits: number): string => createHash('sha256').update(text).digest('hex').slice(0, digits);
@@ -54,29 +54,29 @@ const hex = (text: string, digits: number): string => createHash('sha256').updat
  * Derives the trace and span IDs from the change's ID, so that another process that continues the change uses the same
  * ones.
  */
-const idsOf = (change: Change): { traceId: string; spanId: string } => ({
+const deriveIDs = (change: Change): { traceId: string; spanId: string } => ({
   traceId: hex(`etcd-operator trace ${change.id}`, 32),
   spanId: hex(`etcd-operator span ${change.id}`, 16),
 });
 
-export type ChangeTrail = {
+export type ChangeTracer = {
   /**
    * Returns the trace ID of the change recorded in the EtcdQuorum. Must be called before executing the step, which may
    * finish the change.
    */
-  traceOf(cluster: ClusterName, decision: Decision, signal: AbortSignal): Promise<string | undefined>;
+  getTraceID(cluster: ClusterName, decision: Decision, signal: AbortSignal): Promise<string | undefined>;
   /** Must be called after every reconcile. */
-  passed(cluster: ClusterName, pass: ReconcileTrace, signal: AbortSignal): Promise<void>;
+  recordReconcile(cluster: ClusterName, reconcile: ReconcileTrace, signal: AbortSignal): Promise<void>;
   /** Must be called when the cluster has been deleted. */
   forget(cluster: ClusterName): void;
 };
 
-export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd) => void): ChangeTrail => {
-  const clusters = new Map<string, Following>();
-  const followingOf = (key: string): Following => {
+export const createChangeTracer = (ctx: ControllerContext, onEnd: (end: ChangeEnd) => void): ChangeTracer => {
+  const clusters = new Map<string, TrackedChanges>();
+  const getTrackedChanges = (key: string): TrackedChanges => {
     const present = clusters.get(key);
     if (present !== undefined) return present;
-    const fresh: Following = { recorded: undefined, observed: undefined };
+    const fresh: TrackedChanges = { recorded: undefined, observed: undefined };
     clusters.set(key, fresh);
     return fresh;
   };
@@ -91,7 +91,7 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
         { resource: resources.etcdclusters, ...cluster },
         { signal, deadlineMs: PARENT_DEADLINE_MS },
       );
-      const found = parentOf(etcdCluster?.metadata.annotations ?? {});
+      const found = readTraceParent(etcdCluster?.metadata.annotations ?? {});
       if (found === undefined) return undefined;
       if ('context' in found) return found.context;
       const { annotation, value } = found.invalid;
@@ -108,18 +108,18 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
     return undefined;
   };
 
-  const follow = async (
+  const startTracking = async (
     cluster: ClusterName,
     change: Change,
     { clusterState }: Decision,
     signal: AbortSignal,
-  ): Promise<Followed> => {
+  ): Promise<TrackedChange> => {
     const { tracing } = ctx;
     const trace =
       tracing === undefined
         ? undefined
         : tracing.open({
-            ...idsOf(change),
+            ...deriveIDs(change),
             name: change.kind,
             startMs: change.since,
             attributes: rootAttributes(cluster, change, clusterState.quorum?.controllerUID),
@@ -135,12 +135,12 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
       },
       'change begins',
     );
-    return { change, trace, stretch: undefined };
+    return { change, trace, stepSpan: undefined };
   };
 
-  const closeStretch = (followed: Followed, endMs?: number): void => {
-    const { stretch, trace } = followed;
-    followed.stretch = undefined;
+  const closeStepSpan = (tracked: TrackedChange, endMs?: number): void => {
+    const { stepSpan: stretch, trace } = tracked;
+    tracked.stepSpan = undefined;
     if (stretch === undefined || trace === undefined) return;
     const { key: _, attempts, calls, ...span } = stretch;
     trace.add(
@@ -156,33 +156,33 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
     );
   };
 
-  const note = (followed: Followed, pass: ReconcileTrace): void => {
-    if (followed.trace === undefined) return;
-    const { decision, outcome, startMs, endMs, error } = pass;
+  const recordStep = (tracked: TrackedChange, reconcile: ReconcileTrace): void => {
+    if (tracked.trace === undefined) return;
+    const { decision, outcome, startMs, endMs, error } = reconcile;
     const { step } = decision;
     const about = 'reason' in step ? step.reason : 'target' in step ? step.target : '';
     const key = `${step.do}/${about}`;
-    const before = followed.stretch?.key === key ? followed.stretch : undefined;
+    const before = tracked.stepSpan?.key === key ? tracked.stepSpan : undefined;
     // A wait lasts until the planner chooses something else, whereas any other step ends within its own reconcile.
-    const waits = followed.stretch?.name === 'Wait';
-    if (before === undefined) closeStretch(followed, waits ? startMs : undefined);
-    followed.stretch = {
+    const waits = tracked.stepSpan?.name === 'Wait';
+    if (before === undefined) closeStepSpan(tracked, waits ? startMs : undefined);
+    tracked.stepSpan = {
       key,
       name: step.do,
       kind: 'internal',
       startMs: before?.startMs ?? startMs,
       endMs,
       attempts: (before?.attempts ?? 0) + 1,
-      calls: joined(before?.calls ?? [], pass.calls),
+      calls: appendCalls(before?.calls ?? [], reconcile.calls),
       attributes: stepAttributes(decision, outcome),
       ...present({ error }),
     };
-    if (outcome === 'applied') closeStretch(followed);
+    if (outcome === 'applied') closeStepSpan(tracked);
   };
 
-  const end = (cluster: ClusterName, followed: Followed, outcome: ChangeOutcome, endMs: number): void => {
-    const { change, trace } = followed;
-    closeStretch(followed, followed.stretch?.name === 'Wait' ? endMs : undefined);
+  const end = (cluster: ClusterName, tracked: TrackedChange, outcome: ChangeOutcome, endMs: number): void => {
+    const { change, trace } = tracked;
+    closeStepSpan(tracked, tracked.stepSpan?.name === 'Wait' ? endMs : undefined);
     const attributes = { 'etcd_operator.change.outcome': outcome };
     trace?.end(endMs, attributes, outcome === 'abandoned' ? 'abandoned' : undefined);
     const seconds = Math.max(0, endMs - change.since) / 1_000;
@@ -200,74 +200,78 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
     onEnd({ kind: change.kind, outcome, seconds });
   };
 
-  const traceOf = async (
+  const getTraceID = async (
     cluster: ClusterName,
     decision: Decision,
     signal: AbortSignal,
   ): Promise<string | undefined> => {
     const change = recordedChange(decision.clusterState.quorum?.status);
-    const following = followingOf(clusterKey(cluster));
+    const changes = getTrackedChanges(clusterKey(cluster));
     // Deleting the cluster ends every other change and has its own trace.
-    const isDeleted = decision.step.do === 'Teardown' || following.observed?.change.kind === 'Deletion';
+    const isDeleted = decision.step.do === 'Teardown' || changes.observed?.change.kind === 'Deletion';
     if (ctx.tracing === undefined || change === undefined || isDeleted) return undefined;
-    if (following.recorded?.change.id !== change.id) {
-      following.recorded = await follow(cluster, change, decision, signal);
+    if (changes.recorded?.change.id !== change.id) {
+      changes.recorded = await startTracking(cluster, change, decision, signal);
     }
-    return following.recorded.trace?.traceId;
+    return changes.recorded.trace?.traceId;
   };
 
-  const passed = async (cluster: ClusterName, pass: ReconcileTrace, signal: AbortSignal): Promise<void> => {
+  const recordReconcile = async (
+    cluster: ClusterName,
+    reconcile: ReconcileTrace,
+    signal: AbortSignal,
+  ): Promise<void> => {
     const key = clusterKey(cluster);
-    const following = followingOf(key);
-    const { decision, startMs, endMs } = pass;
+    const changes = getTrackedChanges(key);
+    const { decision, startMs, endMs } = reconcile;
     const { clusterState, step } = decision;
     const before = recordedChange(clusterState.quorum?.status);
     const status = ctx.caches.quorums.get(cluster.namespace, cluster.name)?.status;
     const after = recordedChange(status);
 
-    if (following.observed !== undefined) {
-      const outcome = outcomeSeen(following.observed.change, clusterState);
+    if (changes.observed !== undefined) {
+      const outcome = observedOutcome(changes.observed.change, clusterState);
       if (outcome !== undefined) {
-        end(cluster, following.observed, outcome, startMs);
-        following.observed = undefined;
+        end(cluster, changes.observed, outcome, startMs);
+        changes.observed = undefined;
       }
     }
-    if (following.observed?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
+    if (changes.observed?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
       // Deleting the cluster ends every other change.
-      following.recorded = undefined;
-      const deletion = following.observed?.change.kind === 'Deletion' ? undefined : changeBegunBy(decision);
-      if (deletion !== undefined) following.observed = await follow(cluster, deletion, decision, signal);
-      if (following.observed !== undefined) note(following.observed, pass);
+      changes.recorded = undefined;
+      const deletion = changes.observed?.change.kind === 'Deletion' ? undefined : changeStartedBy(decision);
+      if (deletion !== undefined) changes.observed = await startTracking(cluster, deletion, decision, signal);
+      if (changes.observed !== undefined) recordStep(changes.observed, reconcile);
       return;
     }
     // Another process has finished and reported this change.
-    if (following.recorded !== undefined && following.recorded.change.id !== before?.id) following.recorded = undefined;
+    if (changes.recorded !== undefined && changes.recorded.change.id !== before?.id) changes.recorded = undefined;
     const begins = step.do === 'BeginOperation' || step.do === 'RecordAttempt';
     if (before !== undefined && before.id !== after?.id) {
-      const ended = following.recorded ?? (await follow(cluster, before, decision, signal));
-      if (!begins) note(ended, pass);
-      end(cluster, ended, outcomeRecorded(before, decision, status), endMs);
-      following.recorded = undefined;
+      const ended = changes.recorded ?? (await startTracking(cluster, before, decision, signal));
+      if (!begins) recordStep(ended, reconcile);
+      end(cluster, ended, recordedOutcome(before, decision, status), endMs);
+      changes.recorded = undefined;
       if (!begins) return;
     }
     if (after !== undefined) {
-      following.recorded ??= await follow(cluster, after, decision, signal);
-      note(following.recorded, pass);
+      changes.recorded ??= await startTracking(cluster, after, decision, signal);
+      recordStep(changes.recorded, reconcile);
       return;
     }
     // A defragmentation that is waiting for the concurrency limit has not started, and would otherwise count as a
     // change on every reconcile.
-    const waits = step.do === 'DefragmentAsked' && pass.outcome === 'early';
-    if (following.observed === undefined && !waits) {
-      const begun = changeBegunBy(decision);
-      if (begun !== undefined) following.observed = await follow(cluster, begun, decision, signal);
+    const waits = step.do === 'DefragmentAsked' && reconcile.outcome === 'early';
+    if (changes.observed === undefined && !waits) {
+      const begun = changeStartedBy(decision);
+      if (begun !== undefined) changes.observed = await startTracking(cluster, begun, decision, signal);
     }
-    if (following.observed !== undefined) note(following.observed, pass);
+    if (changes.observed !== undefined) recordStep(changes.observed, reconcile);
   };
 
   return {
-    traceOf,
-    passed,
+    getTraceID,
+    recordReconcile,
     forget: (cluster) => {
       const key = clusterKey(cluster);
       const observed = clusters.get(key)?.observed;
@@ -281,9 +285,9 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
 const isRepeat = (last: FinishedSpan | undefined, call: FinishedSpan): boolean =>
   last !== undefined && call.error !== undefined && last.name === call.name && last.error === call.error;
 
-const joined = (before: readonly FinishedSpan[], more: readonly FinishedSpan[]): readonly FinishedSpan[] => {
+const appendCalls = (before: readonly FinishedSpan[], more: readonly FinishedSpan[]): readonly FinishedSpan[] => {
   const calls = [...before];
-  for (const call of more) if (calls.length < CALLS_KEPT && !isRepeat(calls.at(-1), call)) calls.push(call);
+  for (const call of more) if (calls.length < MAX_CALL_SPANS && !isRepeat(calls.at(-1), call)) calls.push(call);
   return calls;
 };
 

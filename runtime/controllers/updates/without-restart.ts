@@ -3,10 +3,10 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
-import { isKubeError, REFUSALS, resources } from '../../ports/kube.ts';
+import { isKubeError, REJECTION_REASONS, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
-import { callInTurn, provenClients } from '../member-calls.ts';
-import { DONE, keep, type Outcome, patchPod, patchVolume, type StepContext } from '../writes.ts';
+import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
+import { DONE, type Outcome, patchPod, patchVolume, type StepContext, updateCache } from '../writes.ts';
 
 export const writeMetadata = async (stepCtx: StepContext, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {
   await Promise.all([
@@ -17,7 +17,7 @@ export const writeMetadata = async (stepCtx: StepContext, step: StepOf<'WriteMet
 };
 
 export const updatePeer = async (stepCtx: StepContext, step: StepOf<'UpdatePeer'>): Promise<Outcome> =>
-  callInTurn(provenClients(stepCtx), (client) =>
+  callFirstAccepting(verifiedClients(stepCtx), (client) =>
     client.memberUpdate(step.memberID, [step.peerURL], { signal: stepCtx.signal }),
   );
 
@@ -28,7 +28,7 @@ export const growVolumes = async (
   const annotations = { [ANNOTATIONS.resizeRequestedAt]: new Date(observed.now).toISOString() };
   for (const { name, uid, size } of volumes) {
     try {
-      keep(
+      updateCache(
         ctx.caches.volumes,
         await ctx.kube.mergePatch<PersistentVolumeClaim>(
           { resource: resources.persistentvolumeclaims, namespace: observed.namespace, name },
@@ -37,8 +37,8 @@ export const growVolumes = async (
         ),
       );
     } catch (error) {
-      if (!isKubeError(error, ...REFUSALS)) throw error;
-      return { was: 'refused', fault: { reason: 'VolumeNotGrown', message: error.message } };
+      if (!isKubeError(error, ...REJECTION_REASONS)) throw error;
+      return { was: 'refused', cause: { reason: 'VolumeNotGrown', message: error.message } };
     }
   }
   return DONE;
@@ -49,7 +49,7 @@ const DOWNGRADE_RETRY_MS = 1_000;
 
 export const downgrade = async (stepCtx: StepContext, { action, target }: StepOf<'Downgrade'>): Promise<Outcome> => {
   const { signal } = stepCtx;
-  const [client] = provenClients(stepCtx);
+  const [client] = verifiedClients(stepCtx);
   if (client === undefined) return DONE;
   try {
     if (action === 'enable') await client.downgrade('validate', target, { signal });

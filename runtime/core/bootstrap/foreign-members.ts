@@ -10,51 +10,51 @@ import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { allPods, allVolumes, isDataless } from '../pods/member-predicates.ts';
+import { allPods, allVolumes, hasLostData } from '../pods/member-predicates.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
-const SHOWN = 3;
+const MAX_LISTED_NAMES = 3;
 /** The maximum of the EtcdCluster's `spec.replicas`. */
 const MAX_MEMBERS = 9;
 
-const listed = (word: string, things: readonly ObservedForeign[]): readonly string[] => {
-  if (things.length === 0) return [];
-  const names = things.slice(0, SHOWN).map(({ name }) => name);
-  const more = things.length > SHOWN ? ` and ${things.length - SHOWN} more` : '';
-  return [`${word}${things.length === 1 ? '' : 's'} ${names.join(', ')}${more}`];
+const formatNames = (noun: string, objects: readonly ObservedForeign[]): readonly string[] => {
+  if (objects.length === 0) return [];
+  const names = objects.slice(0, MAX_LISTED_NAMES).map(({ name }) => name);
+  const more = objects.length > MAX_LISTED_NAMES ? ` and ${objects.length - MAX_LISTED_NAMES} more` : '';
+  return [`${noun}${objects.length === 1 ? '' : 's'} ${names.join(', ')}${more}`];
 };
 
 /** `Pods prod-a, prod-b and volumes data-prod-a, data-prod-b`. */
-const namesOf = (things: readonly ObservedForeign[]): string =>
+const describeObjects = (objects: readonly ObservedForeign[]): string =>
   [
-    ...listed(
+    ...formatNames(
       'Pod',
-      things.filter(({ kind }) => kind === 'Pod'),
+      objects.filter(({ kind }) => kind === 'Pod'),
     ),
-    ...listed(
+    ...formatNames(
       'volume',
-      things.filter(({ kind }) => kind === 'volume'),
+      objects.filter(({ kind }) => kind === 'volume'),
     ),
   ].join(' and ');
 
 /** Whether this operator created it and its EtcdMember is gone. */
-const isLeft = ({ slot }: ObservedForeign): boolean => slot !== undefined;
+const isLeftover = ({ slot }: ObservedForeign): boolean => slot !== undefined;
 
 /** Describes these Pods and volumes for a message, or returns undefined if there are none. */
-export const foreignSaid = ({ observed }: ClusterState): string | undefined => {
-  const foreign = observed.foreign.filter((one) => !isLeft(one));
-  const left = observed.foreign.filter(isLeft);
-  const said = [
+export const describeForeignObjects = ({ observed }: ClusterState): string | undefined => {
+  const foreign = observed.foreign.filter((one) => !isLeftover(one));
+  const left = observed.foreign.filter(isLeftover);
+  const description = [
     ...(foreign.length === 0
       ? []
       : [
-          `${namesOf(foreign)} may hold data of this cluster: they have its label, but this operator did not create them for it`,
+          `${describeObjects(foreign)} may hold data of this cluster: they have its label, but this operator did not create them for it`,
         ]),
     ...(left.length === 0
       ? []
-      : [`${namesOf(left)} may hold data of this cluster, but there is no EtcdMember for them`]),
+      : [`${describeObjects(left)} may hold data of this cluster, but there is no EtcdMember for them`]),
   ];
-  return said.length === 0 ? undefined : said.join('; ');
+  return description.length === 0 ? undefined : description.join('; ');
 };
 
 /** Whether the client Service routes to one of these Pods. */
@@ -62,47 +62,47 @@ export const isServedByOthers = ({ observed }: ClusterState): boolean =>
   observed.foreign.some(({ serving }) => serving);
 
 /** The warning that the client Service also routes to another database, or undefined if it does not. */
-export const anotherDatabase = (s: ClusterState): string | undefined => {
-  const foreign = s.observed.foreign.filter((one) => one.serving && !isLeft(one));
+export const foreignServiceWarning = (s: ClusterState): string | undefined => {
+  const foreign = s.observed.foreign.filter((one) => one.serving && !isLeftover(one));
   return foreign.length === 0 || hasOldMembers(s)
     ? undefined
-    : `clients may reach another database: the client Service also selects ${namesOf(foreign)}, which this operator did not create`;
+    : `clients may reach another database: the client Service also selects ${describeObjects(foreign)}, which this operator did not create`;
 };
 
 const ordinal = ({ slot = '' }: ObservedForeign): number => Number(/\d+$/.exec(slot)?.[0] ?? 0);
 
 /** Waits for missing EtcdMembers. Crossplane recreates them, but only up to `spec.replicas`. */
-const awaitingSlots = (things: readonly ObservedForeign[]): Step => {
-  const size = Math.max(...things.map(ordinal)) + 1;
-  const way =
+const waitForEtcdMembers = (objects: readonly ObservedForeign[]): Step => {
+  const size = Math.max(...objects.map(ordinal)) + 1;
+  const remedy =
     size <= MAX_MEMBERS
       ? `raise replicas to ${size} so that Crossplane recreates the EtcdMembers`
       : 'delete them unless their data is needed';
   return wait(
     'EtcdMemberMissing',
-    `${namesOf(things)} may hold data of this cluster, but there is no EtcdMember for them; if this persists, ${way}`,
+    `${describeObjects(objects)} may hold data of this cluster, but there is no EtcdMember for them; if this persists, ${remedy}`,
     RETRY_MS,
   );
 };
 
 export const foreignMembers: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, clusterID, occupied, observed } = s;
-    const said = foreignSaid(s);
+    const description = describeForeignObjects(s);
     // The old members of a takeover may have this cluster's label.
     if (hasOldMembers(s)) return undefined;
     // An operation in progress is left to its own rules, which abandon it while such Pods or volumes exist.
-    if (said === undefined || quorum === undefined || quorum.status.operation !== undefined) return undefined;
+    if (description === undefined || quorum === undefined || quorum.status.operation !== undefined) return undefined;
     const hasOwnData =
       clusterID === undefined
         ? allPods(s).length + allVolumes(s).length > 0
-        : occupied.some((slot) => !isDataless(slot));
+        : occupied.some((slot) => !hasLostData(slot));
     if (hasOwnData) return undefined;
-    if (observed.foreign.every(isLeft)) return awaitingSlots(observed.foreign);
+    if (observed.foreign.every(isLeftover)) return waitForEtcdMembers(observed.foreign);
     return {
       do: 'AskHuman',
       reason: REASON,
-      message: `${said}. This operator leaves them untouched and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, remove their label ${LABELS.cluster} to start without them`,
+      message: `${description}. This operator leaves them untouched and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, remove their label ${LABELS.cluster} to start without them`,
     };
   },
 };

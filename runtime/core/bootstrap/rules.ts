@@ -10,15 +10,15 @@ import { majority } from '../cluster/state.ts';
 import type { ObjectName, Placement, Step } from '../cluster/steps.ts';
 import { bootstrapConfig } from '../pods/member-config.ts';
 import { volumeRecord } from '../pods/member-pod.ts';
-import { allPods, allVolumes, isTerminal, placement, refusedSpec, wasBegun } from '../pods/member-predicates.ts';
-import { foreignSaid } from './foreign-members.ts';
+import { allPods, allVolumes, checkMemberSpecs, isTerminal, placement, wasBegun } from '../pods/member-predicates.ts';
+import { describeForeignObjects } from './foreign-members.ts';
 
-const FORMING_RECHECK_MS = 100;
+const BOOTSTRAP_RECHECK_MS = 100;
 
 /** An attempt fails if all members have been running for this long without a leader. */
-const NO_LEADER_MS = 120_000;
+const ELECTION_TIMEOUT_MS = 120_000;
 
-export const clearing = (
+export const clearAttempt = (
   s: ClusterState,
   why: string,
   pods: readonly ObservedPod[] = allPods(s),
@@ -54,24 +54,24 @@ const newAttempt = (s: ClusterState, replicas: number, attempt: number): Step =>
       RETRY_MS,
     );
   }
-  return refusedSpec(slots) ?? { do: 'RecordAttempt', attempt, members: slots.map(({ member }) => member.name) };
+  return checkMemberSpecs(slots) ?? { do: 'RecordAttempt', attempt, members: slots.map(({ member }) => member.name) };
 };
 
 /** Whether the volume was created with a different class or size than the spec now has. */
-export const isOtherVolume = ({ member, volume }: Slot): boolean =>
-  volume?.madeWith !== undefined && volume.madeWith !== volumeRecord(member.spec);
+export const isVolumeOutdated = ({ member, volume }: Slot): boolean =>
+  volume?.createdWith !== undefined && volume.createdWith !== volumeRecord(member.spec);
 
 /**
  * Whether the spec has switched between persistent and in-memory storage since the Pod was created. If such a cluster
  * were recorded, the member's next Pod would not find its data.
  */
-const keepsDataElsewhere = (s: ClusterState, { member, pod, volume, memory }: Slot): boolean =>
+const hasMediumChanged = (s: ClusterState, { member, pod, volume, memory }: Slot): boolean =>
   member.spec.storage.medium !== s.quorum?.spec.medium ||
   (pod !== undefined &&
     (memory ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
 
 /** Why the attempt must be abandoned: a member has lost its volume or Pod, or the spec has changed. */
-const failureOf = (s: ClusterState, slot: Slot, incarnation: string): string | undefined => {
+const attemptFailure = (s: ClusterState, slot: Slot, incarnation: string): string | undefined => {
   const { member, pod, volume, memory } = slot;
   const begun = wasBegun(slot, incarnation);
   if (member.deleting) return `EtcdMember ${member.name} was deleted`;
@@ -84,11 +84,11 @@ const failureOf = (s: ClusterState, slot: Slot, incarnation: string): string | u
   if (pod !== undefined && pod.config !== bootstrapConfig(s, slot, incarnation)?.text) {
     return `the options of ${member.name} changed`;
   }
-  if (isOtherVolume(slot) || keepsDataElsewhere(s, slot)) return `the storage settings of ${member.name} changed`;
+  if (isVolumeOutdated(slot) || hasMediumChanged(s, slot)) return `the storage settings of ${member.name} changed`;
   return undefined;
 };
 
-const isOfAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
+const belongsToAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
   members.some((one) => incarnationName(one.name, one.incarnation) === name);
 
 /**
@@ -96,7 +96,7 @@ const isOfAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
  * abandoned attempt, or of one without a majority of running Pods, is not recorded: that cluster could never serve, and
  * no client has written to it.
  */
-export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
+export const recordIfBootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
   const pods = allPods(s);
   const reports = (pod: ObservedPod): string[] =>
     pod.etcd.known && pod.etcd.value.leaderId !== undefined ? [pod.etcd.value.clusterId] : [];
@@ -104,10 +104,10 @@ export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | und
   if (served !== undefined) return { do: 'RecordClusterID', clusterID: served };
   if (attempt?.abandoned !== undefined || s.observed.foreign.length > 0) return undefined;
   // Without a recorded attempt, these Pods may belong to a cluster that has data.
-  if (attempt !== undefined && s.slots.some((slot) => keepsDataElsewhere(s, slot))) return undefined;
+  if (attempt !== undefined && s.slots.some((slot) => hasMediumChanged(s, slot))) return undefined;
 
   // Pods of another attempt do not count. They are deleted together with this attempt, or later as leftovers.
-  const own = attempt === undefined ? pods : pods.filter(({ name }) => isOfAttempt(attempt, name));
+  const own = attempt === undefined ? pods : pods.filter(({ name }) => belongsToAttempt(attempt, name));
   const [first, second] = [...new Set(own.flatMap(reports))].toSorted();
   if (first === undefined) return undefined;
   if (second !== undefined) {
@@ -130,13 +130,13 @@ export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | und
  * Blames a failed election only if every member has reported having no leader, on its client port or in its metrics.
  */
 const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
-  const ran = `all members have been running for ${NO_LEADER_MS / 1_000} s`;
-  const [unheard] = pods.flatMap(({ name, etcd, metrics }) =>
+  const ran = `all members have been running for ${ELECTION_TIMEOUT_MS / 1_000} s`;
+  const [unreachable] = pods.flatMap(({ name, etcd, metrics }) =>
     etcd.known || (metrics?.known === true && metrics.value.hasLeader === false) ? [] : [`${name}: ${etcd.why}`],
   );
-  return unheard === undefined
+  return unreachable === undefined
     ? `${ran} without electing a leader`
-    : `${ran}, but the operator cannot reach ${unheard}`;
+    : `${ran}, but the operator cannot reach ${unreachable}`;
 };
 
 /**
@@ -145,11 +145,11 @@ const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
  * second initial start on an empty volume could bootstrap a second cluster.
  */
 export const formCluster: Rule<Unbootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, observed } = s;
     const replicas = quorum.spec.replicas;
     const attempt = quorum.status.bootstrap;
-    const exists = bootstrapped(s, attempt);
+    const exists = recordIfBootstrapped(s, attempt);
     if (exists !== undefined) return exists;
 
     if (attempt === undefined || attempt.abandoned !== undefined) {
@@ -165,28 +165,28 @@ export const formCluster: Rule<Unbootstrapped> = {
       if (served !== undefined) {
         return wait('ClusterUnreachable', `${served.name} has served this cluster and is not responding`, RETRY_MS);
       }
-      const clear = clearing(s, why);
+      const clear = clearAttempt(s, why);
       if (clear !== undefined) return clear;
       if (replicas === 0) return wait('Paused', 'the cluster is not bootstrapped until replicas is raised');
       if (!observed.etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
       return newAttempt(s, replicas, (attempt?.attempt ?? 0) + 1);
     }
 
-    const foreign = foreignSaid(s);
+    const foreign = describeForeignObjects(s);
     if (foreign !== undefined) return { do: 'AbandonAttempt', reason: 'ForeignMembers', why: foreign };
     // An attempt starts only after all Pods and volumes of the previous one are gone, so this indicates that something
     // went wrong. Two concurrent attempts would bootstrap two clusters.
-    const [other] = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !isOfAttempt(attempt, name));
+    const [other] = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !belongsToAttempt(attempt, name));
     if (other !== undefined) {
       return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: `${other.name} belongs to another attempt` };
     }
 
     const places: Placement[] = [];
-    const ended: ObjectName[] = [];
+    const terminated: ObjectName[] = [];
     let running = 0;
     for (const { name, incarnation } of attempt.members) {
       const slot = s.slots.find(({ member }) => member.name === name);
-      const why = slot === undefined ? `EtcdMember ${name} is gone` : failureOf(s, slot, incarnation);
+      const why = slot === undefined ? `EtcdMember ${name} is gone` : attemptFailure(s, slot, incarnation);
       if (slot === undefined || why !== undefined) {
         return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: why ?? `EtcdMember ${name} is gone` };
       }
@@ -195,22 +195,22 @@ export const formCluster: Rule<Unbootstrapped> = {
       if (pod === undefined && config !== undefined) {
         places.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
       } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
-        ended.push(named(pod));
+        terminated.push(named(pod));
       } else if (pod?.container.state === 'running') {
         running += 1;
       }
     }
-    const refused = refusedSpec(
+    const refused = checkMemberSpecs(
       s.slots.filter(({ member }) => attempt.members.some(({ name }) => name === member.name)),
     );
     if (refused !== undefined) return refused;
     if (places.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, places };
-    if (ended.length > 0) {
+    if (terminated.length > 0) {
       return {
         do: 'DeletePods',
         reason: 'Restarting',
         why: 'the Pod terminated and is being recreated on its volume',
-        pods: ended,
+        pods: terminated,
       };
     }
     const complete = running === attempt.members.length;
@@ -218,13 +218,13 @@ export const formCluster: Rule<Unbootstrapped> = {
     // A new attempt would get the same certificates.
     const failure = handshakeFailure(s);
     if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
-    if (complete && observed.now - since > NO_LEADER_MS) {
+    if (complete && observed.now - since > ELECTION_TIMEOUT_MS) {
       return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotBootstrapped(allPods(s)) };
     }
     return wait(
       'Bootstrapping',
       `${running} of ${attempt.members.length} members are running`,
-      running > 0 ? FORMING_RECHECK_MS : RETRY_MS,
+      running > 0 ? BOOTSTRAP_RECHECK_MS : RETRY_MS,
     );
   },
 };

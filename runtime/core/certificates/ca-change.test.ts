@@ -4,15 +4,15 @@ import { type Fact, known, unknown } from '../cluster/fact.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import type { CertificateRole, ObservedCA, ObservedCertificate, ObservedSecret } from '../cluster/trust.ts';
-import { brokenInvariant } from '../invariants.ts';
-import { outdatedIdle } from '../updates/rollout.ts';
-import { authorityToDrop, caChangeOf, certificateToUse, unusable } from './ca-change.ts';
+import { findViolation } from '../invariants.ts';
+import { deleteStoppedOutdatedPods } from '../updates/rollout.ts';
+import { certificateToUse, currentCaRotation, dropObsoleteCAs, findCertificateBlocker } from './ca-change.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const DAY = 24 * 3_600_000;
 
 type Ca = 'old' | 'new';
-const authority = (ca: Ca): ObservedCA => ({
+const observedCA = (ca: Ca): ObservedCA => ({
   fingerprint: `ca-${ca}`,
   subject: `CN=${ca}`,
   notAfter: NOW + DAY,
@@ -35,7 +35,7 @@ const secret = (leaf: string, by: Ca, authorities: readonly Ca[], notAfter = NOW
     keyMatches: true,
     trustedBy: `ca-${by}`,
   },
-  authorities: authorities.map(authority),
+  authorities: authorities.map(observedCA),
 });
 
 const certificate = (
@@ -84,7 +84,7 @@ const clusterState = (observed: ObservedCertificate, ...members: readonly Member
       restartHash: 'a',
       config: `${side}-transport-security:`,
       container: { state: 'running' },
-      trust: { [side]: slot.trust.map((ca) => authority(ca).pem).join('') },
+      trust: { [side]: slot.trust.map((ca) => observedCA(ca).pem).join('') },
       shows: slot.shows === undefined ? undefined : { [observed.role]: slot.shows },
     };
     slot.pod = pod;
@@ -109,7 +109,7 @@ const clusterState = (observed: ObservedCertificate, ...members: readonly Member
   } as unknown as ClusterState;
 };
 
-const did = (step: Step | undefined): string | undefined =>
+const summarize = (step: Step | undefined): string | undefined =>
   step?.do === 'UseCertificate'
     ? `${step.what} ${step.fingerprint} ${step.authorities.replaceAll('\n', '')}`
     : step?.do;
@@ -122,44 +122,53 @@ const offered = secret('b', 'new', ['new']);
 
 describe("the members' next certificate", () => {
   test('is initially the one in the source Secret', () => {
-    assert.equal(did(certificateToUse(clusterState(certificate('peer', held, undefined)))), 'begin a <old>');
+    assert.equal(summarize(certificateToUse(clusterState(certificate('peer', held, undefined)))), 'begin a <old>');
   });
 
   test('is rejected if etcd would reject it, but one that is already in use does not block repairs', () => {
     const weak = { ...held, leaf: held.leaf && { ...held.leaf, rejected: 'it is signed with SHA-1' } };
-    assert.equal(unusable(clusterState(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
-    assert.equal(unusable(clusterState(certificate('peer', weak, weak), OLD)), undefined);
+    assert.equal(
+      findCertificateBlocker(clusterState(certificate('peer', weak, undefined)))?.reason,
+      'CertificateUnreadable',
+    );
+    assert.equal(findCertificateBlocker(clusterState(certificate('peer', weak, weak), OLD)), undefined);
     const renewed = secret('a2', 'old', ['old']);
-    assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, weak), OLD))), 'pass on a2 <old>');
+    assert.equal(
+      summarize(certificateToUse(clusterState(certificate('peer', renewed, weak), OLD))),
+      'pass on a2 <old>',
+    );
   });
 
   test('is delivered immediately and without a restart if the CA is unchanged', () => {
     const renewed = secret('a2', 'old', ['old']);
-    assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, held), OLD, OLD))), 'pass on a2 <old>');
+    assert.equal(
+      summarize(certificateToUse(clusterState(certificate('peer', renewed, held), OLD, OLD))),
+      'pass on a2 <old>',
+    );
   });
 
   test('waits until every Pod trusts its CA, if the CA has changed', () => {
     const before = certificate('peer', offered, held);
-    assert.equal(did(certificateToUse(clusterState(before, OLD, OLD))), 'widen a <new><old>');
+    assert.equal(summarize(certificateToUse(clusterState(before, OLD, OLD))), 'widen a <new><old>');
     const widened = certificate('peer', offered, heldWithBoth);
     assert.equal(certificateToUse(clusterState(widened, BOTH, OLD)), undefined);
-    assert.equal(caChangeOf(clusterState(widened, BOTH, OLD))?.phase, 'TrustingBoth');
-    assert.equal(did(certificateToUse(clusterState(widened, BOTH, BOTH))), 'pass on b <new><old>');
+    assert.equal(currentCaRotation(clusterState(widened, BOTH, OLD))?.phase, 'TrustingBoth');
+    assert.equal(summarize(certificateToUse(clusterState(widened, BOTH, BOTH))), 'pass on b <new><old>');
   });
 
   test('waits until clients have had time to load both CAs', () => {
     const just = certificate('server', offered, heldWithBoth, NOW - 119_000);
     assert.equal(certificateToUse(clusterState(just, BOTH)), undefined);
-    assert.equal(caChangeOf(clusterState(just, BOTH))?.phase, 'Announcing');
+    assert.equal(currentCaRotation(clusterState(just, BOTH))?.phase, 'Announcing');
     const longAgo = certificate('server', offered, heldWithBoth, NOW - 120_000);
-    assert.equal(did(certificateToUse(clusterState(longAgo, BOTH))), 'pass on b <new><old>');
+    assert.equal(summarize(certificateToUse(clusterState(longAgo, BOTH))), 'pass on b <new><old>');
   });
 
   test('is never an unusable one, so members keep the current one', () => {
     for (const broken of [undefined, secret('b', 'new', ['new'], NOW - 1)]) {
       const s = clusterState(certificate('peer', broken, held), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
-      assert.equal(unusable(s), undefined);
+      assert.equal(findCertificateBlocker(s), undefined);
     }
   });
 
@@ -167,13 +176,13 @@ describe("the members' next certificate", () => {
     for (const gone of [undefined, secret('a', 'old', ['old'], NOW - 1)]) {
       const s = clusterState(certificate('peer', offered, gone), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
-      assert.equal(unusable(s)?.reason, 'CaChangedAtOnce');
-      assert.match(unusable(s)?.message ?? '', /demo-0-aaaaa, demo-1-aaaaa/);
+      assert.equal(findCertificateBlocker(s)?.reason, 'CaChangedAtOnce');
+      assert.match(findCertificateBlocker(s)?.message ?? '', /demo-0-aaaaa, demo-1-aaaaa/);
     }
   });
 
   test('can be from any CA if no member is running', () => {
-    assert.equal(did(certificateToUse(clusterState(certificate('peer', offered, undefined)))), 'begin b <new>');
+    assert.equal(summarize(certificateToUse(clusterState(certificate('peer', offered, undefined)))), 'begin b <new>');
   });
 });
 
@@ -183,42 +192,42 @@ describe('a CA that is no longer needed', () => {
 
   test('is kept until every member presents the new certificate, which kubelets are prompted to sync', () => {
     const s = clusterState(delivering, showing('b'), showing('a'), { ...BOTH, shows: unknown('timeout') });
-    const step = authorityToDrop(s);
+    const step = dropObsoleteCAs(s);
     assert.deepEqual(step?.do === 'FetchCertificates' && step.pods.map(({ name }) => name), [
       'demo-1-aaaaa',
       'demo-2-aaaaa',
     ]);
-    assert.equal(caChangeOf(s)?.phase, 'Delivering');
+    assert.equal(currentCaRotation(s)?.phase, 'Delivering');
   });
 
   test('is dropped once all members present the new certificate', () => {
-    assert.equal(did(authorityToDrop(clusterState(delivering, showing('b'), showing('b')))), 'narrow b <new>');
+    assert.equal(summarize(dropObsoleteCAs(clusterState(delivering, showing('b'), showing('b')))), 'narrow b <new>');
   });
 
   test('is dropped without waiting for a member that cannot start because etcd fails to parse it', () => {
-    const rejected = { ...authority('old'), rejected: 'it has a negative serial number' };
-    const inUse = { ...offered, authorities: [authority('new'), rejected] };
+    const rejected = { ...observedCA('old'), rejected: 'it has a negative serial number' };
+    const inUse = { ...offered, authorities: [observedCA('new'), rejected] };
     const s = clusterState(certificate('peer', offered, inUse), { trust: ['new'], shows: known('b') }, BOTH);
     const crashing = { state: 'waiting', waitingReason: 'CrashLoopBackOff', restarts: 9, lastExit: { code: 1 } };
     Object.assign(s.occupied[1]?.pod?.container ?? {}, crashing);
-    const step = authorityToDrop(s);
-    assert.equal(did(step), 'narrow b <new>');
-    assert.equal(step && brokenInvariant(s, step), undefined);
+    const step = dropObsoleteCAs(s);
+    assert.equal(summarize(step), 'narrow b <new>');
+    assert.equal(step && findViolation(s, step), undefined);
 
-    const deleted = outdatedIdle({ ...s, trust: { peer: authority('new').pem } });
+    const deleted = deleteStoppedOutdatedPods({ ...s, trust: { peer: observedCA('new').pem } });
     assert.deepEqual(deleted?.do === 'DeletePods' && deleted.pods.map(({ name }) => name), ['demo-1-aaaaa']);
   });
 
   test('is kept if the source Secret still has it in ca.crt', () => {
     const both = certificate('peer', secret('b', 'new', ['new', 'old']), secret('b', 'new', ['new', 'old']));
-    assert.equal(authorityToDrop(clusterState(both, BOTH, BOTH)), undefined);
-    assert.equal(caChangeOf(clusterState(both, BOTH, BOTH)), undefined);
+    assert.equal(dropObsoleteCAs(clusterState(both, BOTH, BOTH)), undefined);
+    assert.equal(currentCaRotation(clusterState(both, BOTH, BOTH)), undefined);
   });
 
   test('is reported as dropped only when no Pod trusts it', () => {
     const narrowed = certificate('peer', offered, offered);
-    assert.equal(caChangeOf(clusterState(narrowed, BOTH, { trust: ['new'] }))?.phase, 'DroppingOld');
-    assert.equal(caChangeOf(clusterState(narrowed, { trust: ['new'] }))?.phase, undefined);
+    assert.equal(currentCaRotation(clusterState(narrowed, BOTH, { trust: ['new'] }))?.phase, 'DroppingOld');
+    assert.equal(currentCaRotation(clusterState(narrowed, { trust: ['new'] }))?.phase, undefined);
   });
 });
 
@@ -229,34 +238,34 @@ describe('the certificate invariants', () => {
     what,
     from: 'mine',
     fingerprint,
-    authorities: authorities.map((ca) => authority(ca).pem).join(''),
+    authorities: authorities.map((ca) => observedCA(ca).pem).join(''),
     versions: { from: '1,1', inUse: '2' },
   });
-  const about = (s: ClusterState, step: Step): string => brokenInvariant(s, step) ?? 'allowed';
+  const violation = (s: ClusterState, step: Step): string => findViolation(s, step) ?? 'allowed';
 
   test('allow a certificate only once all members trust it', () => {
     const observed = certificate('peer', offered, heldWithBoth);
     const step = use('pass on', 'b', ['new', 'old']);
-    assert.match(about(clusterState(observed, BOTH, OLD), step), /demo-1-aaaaa does not trust CN=new/);
-    assert.equal(about(clusterState(observed, BOTH, BOTH), step), 'allowed');
+    assert.match(violation(clusterState(observed, BOTH, OLD), step), /demo-1-aaaaa does not trust CN=new/);
+    assert.equal(violation(clusterState(observed, BOTH, BOTH), step), 'allowed');
   });
 
   test('keep a CA until every member has been observed to work without it', () => {
     const observed = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
     const step = use('narrow', 'b', ['new']);
     assert.match(
-      about(clusterState(observed, { ...BOTH, shows: known('a') }), step),
+      violation(clusterState(observed, { ...BOTH, shows: known('a') }), step),
       /demo-0-aaaaa has not been observed/,
     );
     assert.match(
-      about(clusterState(observed, { ...BOTH, shows: unknown('timeout') }), step),
+      violation(clusterState(observed, { ...BOTH, shows: unknown('timeout') }), step),
       /demo-0-aaaaa has not been observed/,
     );
-    assert.equal(about(clusterState(observed, { ...BOTH, shows: known('b') }), step), 'allowed');
+    assert.equal(violation(clusterState(observed, { ...BOTH, shows: known('b') }), step), 'allowed');
   });
 
   test('keep the CA of the current certificate', () => {
     const observed = certificate('peer', offered, heldWithBoth);
-    assert.match(about(clusterState(observed, BOTH), use('narrow', 'a', ['new'])), /CN=old would not be trusted/);
+    assert.match(violation(clusterState(observed, BOTH), use('narrow', 'a', ['new'])), /CN=old would not be trusted/);
   });
 });

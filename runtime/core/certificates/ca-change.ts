@@ -15,8 +15,6 @@ import type { ObservedPod } from '../cluster/observed.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import {
-  anchorOf,
-  authoritiesOf,
   type CertificateRole,
   certificateProblem,
   inUseOf,
@@ -25,9 +23,11 @@ import {
   type ObservedInUse,
   type ObservedLeaf,
   type ObservedSecret,
+  trustAnchor,
   trustBundle,
+  trustedCAs,
 } from '../cluster/trust.ts';
-import { trustsOthers } from '../updates/rollout.ts';
+import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 export const PURPOSES = {
   server: 'server',
@@ -37,22 +37,22 @@ export const PURPOSES = {
 } as const satisfies Record<CertificateRole, InUsePurpose>;
 
 /** Time allowed for clients to load a new CA, which is twice what a kubelet takes to update a mounted ConfigMap. */
-const CLIENTS_MS = 120_000;
+const CLIENT_PROPAGATION_MS = 120_000;
 /**
  * Debounce delay for Secret changes. Users update several Secrets one after another, and each update on its own would
  * cost a restart.
  */
-const TOGETHER_MS = 15_000;
+const DEBOUNCE_MS = 15_000;
 
 /** The part of the cluster state that is needed to evaluate certificates. */
-type Seen = Pick<ClusterState, 'observed'>;
+type CertificateState = Pick<ClusterState, 'observed'>;
 
 type Usable = ObservedSecret & { readonly leaf: ObservedLeaf };
 const usable = (secret: ObservedSecret | undefined): Usable | undefined =>
   secret?.leaf === undefined ? undefined : { ...secret, leaf: secret.leaf };
 
 /** The certificate in the source Secret, if it is usable. */
-const offerOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined =>
+const sourceCertificate = ({ observed }: CertificateState, certificate: ObservedCertificate): Usable | undefined =>
   certificate.secret.known &&
   certificateProblem(certificate, observed.cluster, observed.namespace, observed.now) === undefined
     ? usable(certificate.secret.value)
@@ -63,12 +63,12 @@ const offerOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable |
  * current etcd releases reject still counts, because members may run an older release that accepts it and must remain
  * repairable.
  */
-const currentOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined => {
+const currentCertificate = ({ observed }: CertificateState, certificate: ObservedCertificate): Usable | undefined => {
   const current = usable(inUseOf(certificate));
   if (current === undefined) return undefined;
   const leaf = { ...current.leaf, rejected: undefined };
-  const judged = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
-  return certificateProblem(judged, observed.cluster, observed.namespace, observed.now) === undefined
+  const candidate = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
+  return certificateProblem(candidate, observed.cluster, observed.namespace, observed.now) === undefined
     ? current
     : undefined;
 };
@@ -76,48 +76,47 @@ const currentOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable
 const isSameChain = ({ leaf: a }: Usable, { leaf: b }: Usable): boolean =>
   a.fingerprint === b.fingerprint && a.intermediates === b.intermediates;
 
-const recordOf = ({ inUse }: ObservedCertificate): ObservedInUse | undefined => (inUse.known ? inUse.value : undefined);
+const inUseRecord = ({ inUse }: ObservedCertificate): ObservedInUse | undefined =>
+  inUse.known ? inUse.value : undefined;
 
 const without = (all: readonly ObservedCA[], some: readonly ObservedCA[]): readonly ObservedCA[] =>
   all.filter(({ fingerprint }) => !some.some((one) => one.fingerprint === fingerprint));
 
 /** All Pods that may connect to a peer, including terminating ones. A Pod's trusted CAs are fixed for its lifetime. */
-const podsOf = ({ slots }: ClusterState): readonly ObservedPod[] =>
+const peerPods = ({ slots }: ClusterState): readonly ObservedPod[] =>
   slots.flatMap(({ member }) =>
     member.pods.filter(({ seed, phase }) => seed === undefined && phase !== 'Succeeded' && phase !== 'Failed'),
   );
 
-const distrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: ObservedCA): readonly ObservedPod[] =>
-  podsOf(s).filter(({ trust }) => trust?.[role] !== undefined && !trust[role].includes(pem));
+const podsNotTrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: ObservedCA): readonly ObservedPod[] =>
+  peerPods(s).filter(({ trust }) => trust?.[role] !== undefined && !trust[role].includes(pem));
 
 /**
  * The Pods that would reject a certificate from this CA. A member's gRPC gateway connects to the member itself with the
  * server certificate, so if client certificates come from the same CA, members must trust the server certificate too.
  */
-const refusedBy = (s: ClusterState, role: CertificateRole, authority: ObservedCA): readonly ObservedPod[] => {
-  if (role !== 'server') return distrusting(s, role === 'peer' ? 'peer' : 'client', authority);
+const podsRejecting = (s: ClusterState, role: CertificateRole, ca: ObservedCA): readonly ObservedPod[] => {
+  if (role !== 'server') return podsNotTrusting(s, role === 'peer' ? 'peer' : 'client', ca);
   const client = s.observed.certificates?.find((one) => one.role === 'client');
-  const offered = client === undefined ? undefined : offerOf(s, client);
-  const ofClients = [...(client === undefined ? [] : authoritiesOf(client)), ...(offered?.authorities ?? [])];
-  return ofClients.some(({ fingerprint }) => fingerprint === authority.fingerprint)
-    ? distrusting(s, 'client', authority)
-    : [];
+  const offered = client === undefined ? undefined : sourceCertificate(s, client);
+  const ofClients = [...(client === undefined ? [] : trustedCAs(client)), ...(offered?.authorities ?? [])];
+  return ofClients.some(({ fingerprint }) => fingerprint === ca.fingerprint) ? podsNotTrusting(s, 'client', ca) : [];
 };
 
-const clientsMs = ({ observed }: ClusterState): number => observed.patience?.clientsMs ?? CLIENTS_MS;
+const clientsMs = ({ observed }: ClusterState): number => observed.timeouts?.clientsMs ?? CLIENT_PROPAGATION_MS;
 
 /** Milliseconds until clients have had enough time to load the most recently added CA. */
-const clientsKnowIn = (s: ClusterState, certificate: ObservedCertificate): number =>
-  Math.max(0, (recordOf(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now);
+const clientPropagationRemainingMs = (s: ClusterState, certificate: ObservedCertificate): number =>
+  Math.max(0, (inUseRecord(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now);
 
 type UseCertificate = StepOf<'UseCertificate'>;
 
-const use = (
+const useCertificateStep = (
   certificate: ObservedCertificate,
   what: UseCertificate['what'],
   leaf: ObservedLeaf,
   authorities: readonly ObservedCA[],
-  authority?: ObservedCA,
+  ca?: ObservedCA,
 ): UseCertificate => ({
   do: 'UseCertificate',
   role: certificate.role,
@@ -125,29 +124,30 @@ const use = (
   from: certificate.secretName,
   fingerprint: leaf.fingerprint,
   authorities: trustBundle(authorities),
-  versions: { from: certificate.version, inUse: recordOf(certificate)?.version },
-  ...(authority === undefined ? {} : { authority: authority.subject }),
+  versions: { from: certificate.version, inUse: inUseRecord(certificate)?.version },
+  ...(ca === undefined ? {} : { authority: ca.subject }),
 });
 
 /**
  * The next safe step for one certificate: use it for the first time, trust an additional CA, or deliver a new
  * certificate.
  */
-const nextUse = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
-  const offer = offerOf(s, certificate);
-  const anchor = offer === undefined ? undefined : anchorOf(offer);
+const nextCertificateStep = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
+  const offer = sourceCertificate(s, certificate);
+  const anchor = offer === undefined ? undefined : trustAnchor(offer);
   if (offer === undefined || anchor === undefined) return undefined;
-  const current = currentOf(s, certificate);
+  const current = currentCertificate(s, certificate);
   const trusted = inUseOf(certificate)?.authorities ?? [];
   const all = [...trusted, ...offer.authorities];
-  const refused = refusedBy(s, certificate.role, anchor).length > 0;
-  if (current === undefined) return refused ? undefined : use(certificate, 'begin', offer.leaf, all);
+  const refused = podsRejecting(s, certificate.role, anchor).length > 0;
+  if (current === undefined) return refused ? undefined : useCertificateStep(certificate, 'begin', offer.leaf, all);
   const added = without(offer.authorities, trusted);
-  const another = anchorOf(current)?.fingerprint === anchor.fingerprint ? undefined : anchor;
-  if (added.length > 0) return use(certificate, 'widen', current.leaf, all, another ?? added[0]);
+  const another = trustAnchor(current)?.fingerprint === anchor.fingerprint ? undefined : anchor;
+  if (added.length > 0) return useCertificateStep(certificate, 'widen', current.leaf, all, another ?? added[0]);
   if (isSameChain(current, offer) || refused) return undefined;
-  const isTooEarly = another !== undefined && certificate.role === 'server' && clientsKnowIn(s, certificate) > 0;
-  return isTooEarly ? undefined : use(certificate, 'pass on', offer.leaf, trusted, another);
+  const isTooEarly =
+    another !== undefined && certificate.role === 'server' && clientPropagationRemainingMs(s, certificate) > 0;
+  return isTooEarly ? undefined : useCertificateStep(certificate, 'pass on', offer.leaf, trusted, another);
 };
 
 /**
@@ -155,22 +155,22 @@ const nextUse = (s: ClusterState, certificate: ObservedCertificate): Step | unde
  * CAs are unchanged, so no member restarts.
  */
 const normalization = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
-  const [current, record] = [currentOf(s, certificate), recordOf(certificate)];
+  const [current, record] = [currentCertificate(s, certificate), inUseRecord(certificate)];
   if (current?.isNormalized !== false || record === undefined) return undefined;
   const copy = { ...certificate, secretName: record.name, version: record.version };
-  return use(copy, 'pass on', current.leaf, current.authorities);
+  return useCertificateStep(copy, 'pass on', current.leaf, current.authorities);
 };
 
 export const certificateToUse = (s: ClusterState): Step | undefined => {
   for (const certificate of s.observed.certificates ?? []) {
-    const step = nextUse(s, certificate) ?? normalization(s, certificate);
+    const step = nextCertificateStep(s, certificate) ?? normalization(s, certificate);
     if (step !== undefined) return step;
   }
   return undefined;
 };
 
 /** Why no member can start: neither the certificate in use nor the one in the source Secret is usable. */
-export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
+export const findCertificateBlocker = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
   const { cluster, namespace, now, certificates = [] } = s.observed;
   for (const certificate of certificates) {
     const { inUse, secretName, role } = certificate;
@@ -187,12 +187,12 @@ export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | '
         message: `Secret ${inUse.value.name} was not created by the operator, which needs that name for its copy of Secret ${secretName}: delete it if nothing uses it`,
       };
     }
-    if (currentOf(s, certificate) !== undefined) continue;
+    if (currentCertificate(s, certificate) !== undefined) continue;
     const problem = certificateProblem(certificate, cluster, namespace, now);
     if (problem !== undefined) return problem;
-    const offer = offerOf(s, certificate);
-    const anchor = offer === undefined ? undefined : anchorOf(offer);
-    const pods = anchor === undefined ? [] : refusedBy(s, role, anchor);
+    const offer = sourceCertificate(s, certificate);
+    const anchor = offer === undefined ? undefined : trustAnchor(offer);
+    const pods = anchor === undefined ? [] : podsRejecting(s, role, anchor);
     if (anchor !== undefined && pods.length > 0) {
       return {
         reason: 'CaChangedAtOnce',
@@ -207,13 +207,13 @@ export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | '
 
 /** Whether the source Secret has a new certificate that has not been delivered to the members yet. */
 const isHeldBack = (s: ClusterState, certificate: ObservedCertificate): boolean => {
-  const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
+  const [offer, current] = [sourceCertificate(s, certificate), currentCertificate(s, certificate)];
   return offer !== undefined && current !== undefined && !isSameChain(current, offer);
 };
 
 /** The CAs that members trust only because of the previous certificate. */
-const surplusOf = (s: Seen, certificate: ObservedCertificate): readonly ObservedCA[] => {
-  const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
+const obsoleteCAs = (s: CertificateState, certificate: ObservedCertificate): readonly ObservedCA[] => {
+  const [offer, current] = [sourceCertificate(s, certificate), currentCertificate(s, certificate)];
   return offer === undefined || current === undefined || !isSameChain(current, offer)
     ? []
     : without(current.authorities, offer.authorities);
@@ -223,29 +223,29 @@ const surplusOf = (s: Seen, certificate: ObservedCertificate): readonly Observed
  * The members that have not been observed presenting the current certificate. Members do not present client
  * certificates, so those are not checked.
  */
-const lateMembers = (s: ClusterState, certificate: ObservedCertificate): readonly Slot[] => {
+const membersNotPresenting = (s: ClusterState, certificate: ObservedCertificate): readonly Slot[] => {
   const { role } = certificate;
-  const fingerprint = currentOf(s, certificate)?.leaf.fingerprint;
+  const fingerprint = currentCertificate(s, certificate)?.leaf.fingerprint;
   if (role === 'client' || role === 'consumer') return [];
   // A member that cannot start because of a CA would otherwise keep that CA trusted forever.
-  const stopsMembers = surplusOf(s, certificate).some(({ rejected }) => rejected !== undefined);
+  const stopsMembers = obsoleteCAs(s, certificate).some(({ rejected }) => rejected !== undefined);
   return s.occupied.filter(({ pod, member }) => {
     if (stopsMembers && pod?.container.state !== 'running') return false;
     if (member.spec.tls?.[role === 'server' ? 'client' : 'peer'] === undefined) return false;
-    const shown = pod?.shows?.[role];
-    return shown?.known !== true || shown.value !== fingerprint;
+    const presented = pod?.shows?.[role];
+    return presented?.known !== true || presented.value !== fingerprint;
   });
 };
 
 /** Whether the controller has to check which certificates the members present. */
-export const isShowingAsked = (s: Seen): boolean =>
-  (s.observed.certificates ?? []).some((certificate) => surplusOf(s, certificate).length > 0);
+export const needsPresentedCertificates = (s: CertificateState): boolean =>
+  (s.observed.certificates ?? []).some((certificate) => obsoleteCAs(s, certificate).length > 0);
 
 /** Whether a member would reject the source Secret's certificate, judged only by the CA that this Secret has for it. */
-const isOfferRefused = (s: ClusterState, certificate: ObservedCertificate): boolean => {
-  const offer = offerOf(s, certificate);
-  const anchor = offer === undefined ? undefined : anchorOf(offer);
-  return anchor === undefined || refusedBy(s, certificate.role, anchor).length > 0;
+const isSourceRejected = (s: ClusterState, certificate: ObservedCertificate): boolean => {
+  const offer = sourceCertificate(s, certificate);
+  const anchor = offer === undefined ? undefined : trustAnchor(offer);
+  return anchor === undefined || podsRejecting(s, certificate.role, anchor).length > 0;
 };
 
 /**
@@ -253,13 +253,13 @@ const isOfferRefused = (s: ClusterState, certificate: ObservedCertificate): bool
  * trust it first in that case too.
  */
 const isDropReady = (s: ClusterState, certificate: ObservedCertificate): boolean =>
-  !isOfferRefused(s, certificate) &&
+  !isSourceRejected(s, certificate) &&
   (certificate.role === 'client' || certificate.role === 'consumer'
-    ? clientsKnowIn(s, certificate) === 0
-    : lateMembers(s, certificate).length === 0);
+    ? clientPropagationRemainingMs(s, certificate) === 0
+    : membersNotPresenting(s, certificate).length === 0);
 
 /** A short digest of the fingerprints of the certificates that members should present. */
-const inUseNow = (s: ClusterState): string =>
+const inUseDigest = (s: ClusterState): string =>
   (s.observed.certificates ?? [])
     .flatMap((certificate) =>
       certificate.role === 'client' || certificate.role === 'consumer'
@@ -272,12 +272,12 @@ const inUseNow = (s: ClusterState): string =>
  * Removes all unneeded CAs together, because each removal restarts every member. Before that, it prompts the kubelets
  * to sync the new certificates immediately.
  */
-export const authorityToDrop = (s: ClusterState): Step | undefined => {
+export const dropObsoleteCAs = (s: ClusterState): Step | undefined => {
   const certificates = s.observed.certificates ?? [];
-  const surplus = certificates.filter((certificate) => surplusOf(s, certificate).length > 0);
-  const certificatesNow = inUseNow(s);
-  const pods = surplus
-    .flatMap((certificate) => lateMembers(s, certificate))
+  const withObsoleteCAs = certificates.filter((certificate) => obsoleteCAs(s, certificate).length > 0);
+  const certificatesNow = inUseDigest(s);
+  const pods = withObsoleteCAs
+    .flatMap((certificate) => membersNotPresenting(s, certificate))
     .flatMap(({ pod }) =>
       pod === undefined || pod.deleting || pod.container.state !== 'running' || pod.certificates === certificatesNow
         ? []
@@ -288,21 +288,21 @@ export const authorityToDrop = (s: ClusterState): Step | undefined => {
     return { do: 'FetchCertificates', pods: once, certificates: certificatesNow };
   }
   if (certificates.some((certificate) => isHeldBack(s, certificate))) return undefined;
-  if (!surplus.every((certificate) => isDropReady(s, certificate))) return undefined;
-  const [first] = surplus;
-  const [offer, dropped] = first === undefined ? [] : [offerOf(s, first), surplusOf(s, first)[0]];
+  if (!withObsoleteCAs.every((certificate) => isDropReady(s, certificate))) return undefined;
+  const [first] = withObsoleteCAs;
+  const [offer, dropped] = first === undefined ? [] : [sourceCertificate(s, first), obsoleteCAs(s, first)[0]];
   return first === undefined || offer === undefined
     ? undefined
-    : use(first, 'narrow', offer.leaf, offer.authorities, dropped);
+    : useCertificateStep(first, 'narrow', offer.leaf, offer.authorities, dropped);
 };
 
 /** Milliseconds until members may restart for a CA change. */
-export const togetherIn = (s: ClusterState): number =>
-  s.occupied.some((slot) => trustsOthers(s, slot))
+export const debounceRemainingMs = (s: ClusterState): number =>
+  s.occupied.some((slot) => hasOutdatedTrust(s, slot))
     ? Math.max(
         0,
         ...(s.observed.certificates ?? []).map(
-          (certificate) => (recordOf(certificate)?.changedAt ?? 0) + TOGETHER_MS - s.observed.now,
+          (certificate) => (inUseRecord(certificate)?.changedAt ?? 0) + DEBOUNCE_MS - s.observed.now,
         ),
       )
     : 0;
@@ -311,33 +311,36 @@ export type CaChange = NonNullable<EtcdQuorumStatus['caChange']>;
 type Progress = { readonly phase: CaChange['phase']; readonly role: CertificateRole; readonly recheckMs: number };
 
 const ORDER: readonly CaChange['phase'][] = ['TrustingBoth', 'Announcing', 'Delivering', 'DroppingOld'];
-const LOOK_MS = 1_000;
+const RECHECK_MS = 1_000;
 
-const progressOf = (s: ClusterState, certificate: ObservedCertificate): Progress | undefined => {
+const rotationProgress = (s: ClusterState, certificate: ObservedCertificate): Progress | undefined => {
   const { role } = certificate;
-  const [heldBack, hasSurplus] = [isHeldBack(s, certificate), surplusOf(s, certificate).length > 0];
-  if ((heldBack || hasSurplus) && isOfferRefused(s, certificate))
-    return { phase: 'TrustingBoth', role, recheckMs: LOOK_MS };
-  if (heldBack) return { phase: 'Announcing', role, recheckMs: Math.max(LOOK_MS, clientsKnowIn(s, certificate)) };
-  if (hasSurplus) {
+  const [heldBack, hasObsoleteCAs] = [isHeldBack(s, certificate), obsoleteCAs(s, certificate).length > 0];
+  if ((heldBack || hasObsoleteCAs) && isSourceRejected(s, certificate))
+    return { phase: 'TrustingBoth', role, recheckMs: RECHECK_MS };
+  if (heldBack)
+    return { phase: 'Announcing', role, recheckMs: Math.max(RECHECK_MS, clientPropagationRemainingMs(s, certificate)) };
+  if (hasObsoleteCAs) {
     const recheckMs =
-      role === 'client' || role === 'consumer' ? Math.max(LOOK_MS, clientsKnowIn(s, certificate)) : LOOK_MS;
+      role === 'client' || role === 'consumer'
+        ? Math.max(RECHECK_MS, clientPropagationRemainingMs(s, certificate))
+        : RECHECK_MS;
     return { phase: 'Delivering', role, recheckMs };
   }
   if (role === 'server' || role === 'consumer') return undefined;
   const wanted = s.trust[role] ?? '';
-  const differing = podsOf(s).flatMap(({ trust }) =>
+  const differing = peerPods(s).flatMap(({ trust }) =>
     trust?.[role] === undefined || trust[role] === wanted ? [] : [trust[role]],
   );
   if (differing.length === 0) return undefined;
-  const missing = authoritiesOf(certificate).some(({ pem }) => differing.some((trust) => !trust.includes(pem)));
-  return { phase: missing ? 'TrustingBoth' : 'DroppingOld', role, recheckMs: LOOK_MS };
+  const missing = trustedCAs(certificate).some(({ pem }) => differing.some((trust) => !trust.includes(pem)));
+  return { phase: missing ? 'TrustingBoth' : 'DroppingOld', role, recheckMs: RECHECK_MS };
 };
 
 /** The progress of the CA rotation. If several certificates are changing, the phase is that of the slowest. */
-export const caChangeOf = (s: ClusterState): (CaChange & { readonly recheckMs: number }) | undefined => {
+export const currentCaRotation = (s: ClusterState): (CaChange & { readonly recheckMs: number }) | undefined => {
   if (s.clusterID === undefined) return undefined;
-  const changing = (s.observed.certificates ?? []).flatMap((certificate) => progressOf(s, certificate) ?? []);
+  const changing = (s.observed.certificates ?? []).flatMap((certificate) => rotationProgress(s, certificate) ?? []);
   const [first] = changing.toSorted((a, b) => ORDER.indexOf(a.phase) - ORDER.indexOf(b.phase));
   return first === undefined
     ? undefined
@@ -348,7 +351,7 @@ export const caChangeOf = (s: ClusterState): (CaChange & { readonly recheckMs: n
       };
 };
 
-export const caChangeMessage = ({ phase, certificates }: CaChange): string => {
+export const describeCaRotation = ({ phase, certificates }: CaChange): string => {
   const what = `CA rotation (certificates: ${certificates.join(', ')})`;
   switch (phase) {
     case 'TrustingBoth':

@@ -2,7 +2,7 @@
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseName } from '../../../api/names.ts';
+import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseSecretName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 
@@ -44,7 +44,7 @@ export const MAX_PASSWORD_LENGTH = 1_024;
 export const MAX_NEW_PASSWORD_BYTES = 72;
 
 /** How many former passwords are kept. Every wrong attempt costs a member time, because bcrypt is slow by design. */
-const FORMER_PASSWORDS = 8;
+const MAX_FORMER_PASSWORDS = 8;
 
 /** The Secret data for these passwords. All previous passwords become former ones. */
 export const rootData = (
@@ -53,7 +53,7 @@ export const rootData = (
 ): Readonly<Record<string, string>> => {
   const former = [...new Set([before.password, before.next, ...(before.former ?? [])])]
     .filter((one) => one !== undefined && one !== password && one !== next)
-    .slice(0, FORMER_PASSWORDS);
+    .slice(0, MAX_FORMER_PASSWORDS);
   return {
     ...present({ password, next }),
     ...(former.length === 0 ? {} : { former: JSON.stringify(former) }),
@@ -66,7 +66,7 @@ export const formerPasswords = (stored: string | undefined): readonly string[] =
     const all: unknown = JSON.parse(stored ?? '[]');
     // The Secret may have been edited, and the controller would try every password in it.
     return Array.isArray(all)
-      ? all.filter((one): one is string => typeof one === 'string' && one !== '').slice(0, FORMER_PASSWORDS)
+      ? all.filter((one): one is string => typeof one === 'string' && one !== '').slice(0, MAX_FORMER_PASSWORDS)
       : [];
   } catch {
     return [];
@@ -79,7 +79,7 @@ export const inUseSecret = ({ namespace, cluster, quorum, purpose, annotations, 
     kind: 'Secret',
     type: IN_USE_TYPE,
     metadata: {
-      name: inUseName(cluster, purpose),
+      name: inUseSecretName(cluster, purpose),
       namespace,
       labels: clusterLabels(cluster),
       ...present({ annotations }),

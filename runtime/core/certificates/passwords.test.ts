@@ -5,32 +5,32 @@ import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedAuth } from '../cluster/observed.ts';
 import type { Step } from '../cluster/steps.ts';
-import { brokenInvariant } from '../invariants.ts';
+import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
 
-const WHOLE = [
+const HEALTHY = [
   'formed c1',
   'want 1',
   'list 0-aaaaa=a1',
   'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1',
 ].join('\n');
 
-type Claim = { readonly enabled: boolean } | undefined;
+type AuthSpec = { readonly enabled: boolean } | undefined;
 
 const inTls = (config: string | undefined): string | undefined => config?.replaceAll('"http:', '"https:');
 
 const observed = (
   auth: ObservedAuth,
-  etcdCluster: Claim,
+  etcdCluster: AuthSpec,
   recorded: boolean,
   served: 'tls' | 'clear' = 'clear',
 ): Observed => {
-  const whole = parseObserved(WHOLE);
-  const { quorum } = whole;
+  const healthy = parseObserved(HEALTHY);
+  const { quorum } = healthy;
   assert.ok(quorum);
   return {
-    ...whole,
-    members: whole.members.map((member) => ({
+    ...healthy,
+    members: healthy.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => ({ ...pod, config: served === 'tls' ? inTls(pod.config) : pod.config })),
     })),
@@ -55,7 +55,7 @@ const PASSWORDS: readonly ObservedAuth['password'][] = [{ known: true }, unreada
 const KEPT: readonly ObservedAuth['kept'][] = [known('alone'), known('among'), known('missing'), unknown('not read')];
 const ACCEPTED: readonly ObservedAuth['accepted'][] = ['password', 'earlier', 'certificate', 'none'];
 const ENABLED: readonly ObservedAuth['enabled'][] = [known(true), known(false), unknown('no leader')];
-const CLAIMS: readonly Claim[] = [undefined, { enabled: true }, { enabled: false }];
+const AUTH_SPECS: readonly AuthSpec[] = [undefined, { enabled: true }, { enabled: false }];
 
 describe('authentication', () => {
   it('plans no step that violates an invariant, for any combination of facts', () => {
@@ -64,13 +64,13 @@ describe('authentication', () => {
       for (const kept of KEPT)
         for (const accepted of ACCEPTED)
           for (const enabled of ENABLED)
-            for (const etcdCluster of CLAIMS)
+            for (const etcdCluster of AUTH_SPECS)
               for (const recorded of [true, false]) {
                 const { step, clusterState } = plan(
                   observed({ password, kept, accepted, enabled }, etcdCluster, recorded),
                 );
                 steps.add(step.do);
-                const violation = brokenInvariant(clusterState, step);
+                const violation = findViolation(clusterState, step);
                 assert.equal(
                   violation,
                   undefined,
@@ -89,7 +89,7 @@ describe('authentication', () => {
       enabled: known(true),
     };
     const { clusterState } = plan(observed(auth, { enabled: true }, true));
-    const violation = (step: Step) => brokenInvariant(clusterState, step);
+    const violation = (step: Step) => findViolation(clusterState, step);
     assert.match(violation({ do: 'ChangePassword' }) ?? '', /not stored in the operator's Secret/);
     assert.match(violation({ do: 'EnableAuth', again: false }) ?? '', /not stored in the operator's Secret/);
     assert.match(violation({ do: 'KeepPassword', as: 'inForce' }) ?? '', /has not authenticated with the password/);
@@ -97,20 +97,24 @@ describe('authentication', () => {
   });
 
   it('reports the problem with the Secret if no other password works, and that sending a password requires TLS', () => {
-    const asked = (password: ObservedAuth['password'], etcdCluster: Claim, served: 'tls' | 'clear' = 'tls'): string => {
+    const reasonFor = (
+      password: ObservedAuth['password'],
+      etcdCluster: AuthSpec,
+      served: 'tls' | 'clear' = 'tls',
+    ): string => {
       const auth: ObservedAuth = { password, kept: known('missing'), accepted: 'none', enabled: known(true) };
       const { step } = plan(observed(auth, etcdCluster, true, served));
       return step.do === 'AskHuman' ? step.reason : step.do;
     };
-    assert.equal(asked({ known: true }, { enabled: true }), 'AuthCredentialsRejected');
-    assert.equal(asked(unreadable, { enabled: true }), 'SecretIncomplete');
-    assert.equal(asked({ known: true }, undefined), 'AuthRequiredNotConfigured');
-    assert.equal(asked({ known: true }, { enabled: true }, 'clear'), 'AuthRequiredNotConfigured');
+    assert.equal(reasonFor({ known: true }, { enabled: true }), 'AuthCredentialsRejected');
+    assert.equal(reasonFor(unreadable, { enabled: true }), 'SecretIncomplete');
+    assert.equal(reasonFor({ known: true }, undefined), 'AuthRequiredNotConfigured');
+    assert.equal(reasonFor({ known: true }, { enabled: true }, 'clear'), 'AuthRequiredNotConfigured');
   });
 });
 
 /** All locations that can hold a password. `undefined` means none. */
-type Places = {
+type Passwords = {
   readonly secret: string;
   readonly kept: { readonly password?: string; readonly next?: string };
   readonly etcd: { readonly on: boolean; readonly password?: string };
@@ -120,7 +124,7 @@ type Places = {
 /**
  * What the controller observes for these locations. The etcd client determines it by trying one login after another.
  */
-const look = ({ secret, kept, etcd }: Places): ObservedAuth => {
+const observeAuth = ({ secret, kept, etcd }: Passwords): ObservedAuth => {
   const tried = [
     ['password', secret],
     ['earlier', kept.next],
@@ -136,48 +140,48 @@ const look = ({ secret, kept, etcd }: Places): ObservedAuth => {
   };
 };
 
-const take = (places: Places, step: Step): Places => {
-  const { secret, kept, etcd } = places;
+const applyStep = (passwords: Passwords, step: Step): Passwords => {
+  const { secret, kept, etcd } = passwords;
   switch (step.do) {
     case 'KeepPassword': {
-      if (step.as === 'inForce') return { ...places, kept: { password: secret } };
+      if (step.as === 'inForce') return { ...passwords, kept: { password: secret } };
       const before = etcd.on && etcd.password === kept.next ? kept.next : kept.password;
-      return { ...places, kept: { ...present({ password: before }), next: secret } };
+      return { ...passwords, kept: { ...present({ password: before }), next: secret } };
     }
     case 'EnableAuth':
-      return { ...places, etcd: { on: true, password: secret }, recorded: true };
+      return { ...passwords, etcd: { on: true, password: secret }, recorded: true };
     case 'ChangePassword':
-      return { ...places, etcd: { ...etcd, password: secret } };
+      return { ...passwords, etcd: { ...etcd, password: secret } };
     case 'RecordAuth':
-      return { ...places, recorded: step.enabled };
+      return { ...passwords, recorded: step.enabled };
     default:
-      return places;
+      return passwords;
   }
 };
 
 describe('a password change', () => {
   it('converges despite a controller crash at any step, however often the Secret changes', () => {
-    const begin: Places = { secret: 'a', kept: {}, etcd: { on: false }, recorded: false };
-    const reached = new Map<string, Places>([[JSON.stringify(begin), begin]]);
-    for (const places of reached.values()) {
-      const { step } = plan(observed(look(places), { enabled: true }, places.recorded));
-      assert.notEqual(step.do, 'AskHuman', `locked out: ${JSON.stringify(places)}`);
-      const nexts = [take(places, step), ...['a', 'b', 'c'].map((secret) => ({ ...places, secret }))];
+    const begin: Passwords = { secret: 'a', kept: {}, etcd: { on: false }, recorded: false };
+    const reached = new Map<string, Passwords>([[JSON.stringify(begin), begin]]);
+    for (const passwords of reached.values()) {
+      const { step } = plan(observed(observeAuth(passwords), { enabled: true }, passwords.recorded));
+      assert.notEqual(step.do, 'AskHuman', `locked out: ${JSON.stringify(passwords)}`);
+      const nexts = [applyStep(passwords, step), ...['a', 'b', 'c'].map((secret) => ({ ...passwords, secret }))];
       for (const next of nexts) reached.set(JSON.stringify(next), reached.get(JSON.stringify(next)) ?? next);
     }
     assert.ok(reached.size > 50, `${reached.size} states`);
-    for (const places of reached.values()) {
-      let now = places;
+    for (const passwords of reached.values()) {
+      let now = passwords;
       for (let steps = 0; ; steps += 1) {
-        const { step } = plan(observed(look(now), { enabled: true }, now.recorded));
+        const { step } = plan(observed(observeAuth(now), { enabled: true }, now.recorded));
         if (step.do === 'Settled') break;
-        assert.ok(steps < 6, `no convergence from ${JSON.stringify(places)}: ${step.do} at ${JSON.stringify(now)}`);
-        now = take(now, step);
+        assert.ok(steps < 6, `no convergence from ${JSON.stringify(passwords)}: ${step.do} at ${JSON.stringify(now)}`);
+        now = applyStep(now, step);
       }
       assert.deepEqual(now, {
-        secret: places.secret,
-        kept: { password: places.secret },
-        etcd: { on: true, password: places.secret },
+        secret: passwords.secret,
+        kept: { password: passwords.secret },
+        etcd: { on: true, password: passwords.secret },
         recorded: true,
       });
     }

@@ -27,7 +27,10 @@ const restoredFrom = ({ operation, recovered = [], restored, authEnabled }: Etcd
   return authEnabled === true ? undefined : restored?.uri;
 };
 
-const lockedOut = (s: ClusterState, auth: ObservedAuth): { readonly reason: Reason; readonly message: string } => {
+const describeLockout = (
+  s: ClusterState,
+  auth: ObservedAuth,
+): { readonly reason: Reason; readonly message: string } => {
   const { enabled, rootCredentialsSecretName: secret } = s.quorum?.spec.auth ?? {};
   const from = restoredFrom(s.quorum?.status ?? {});
   if (isWithoutTls(s)) {
@@ -86,17 +89,17 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
  */
 export const checkPassword: Rule<Recorded> = {
   about: 'Certificates',
-  answer: (s) => {
+  evaluate: (s) => {
     const { auth } = s.observed;
     if (auth === undefined) return undefined;
     if (auth.accepted !== 'none') return holdNewCluster(s, auth);
-    return (isBootstrapped(s) ? pause.answer(s) : undefined) ?? { do: 'AskHuman', ...lockedOut(s, auth) };
+    return (isBootstrapped(s) ? pause.evaluate(s) : undefined) ?? { do: 'AskHuman', ...describeLockout(s, auth) };
   },
 };
 
 /** Runs after all repair rules, so that no repair waits for a password. */
 export const configureAuth: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { auth } = s.observed;
     const { quorum } = s;
     if (auth === undefined) return undefined;
@@ -113,10 +116,10 @@ export const configureAuth: Rule<Listed> = {
             RETRY_MS,
           );
     }
-    const on = auth.enabled.value;
+    const isEnabled = auth.enabled.value;
     if (!wanted) {
-      if (on && quorum.spec.auth !== undefined) return { do: 'DisableAuth' };
-      if (on) {
+      if (isEnabled && quorum.spec.auth !== undefined) return { do: 'DisableAuth' };
+      if (isEnabled) {
         return {
           do: 'AskHuman',
           reason: 'AuthRequiredNotConfigured',
@@ -127,12 +130,12 @@ export const configureAuth: Rule<Listed> = {
       return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
     }
     // According to the spec root has no password, and etcd has accepted the controller's certificate.
-    if (on && quorum.spec.auth?.rootCredentialsSecretName === undefined)
+    if (isEnabled && quorum.spec.auth?.rootCredentialsSecretName === undefined)
       return recorded ? undefined : { do: 'RecordAuth', enabled: true };
-    const inForce = on && auth.accepted === 'password';
+    const inForce = isEnabled && auth.accepted === 'password';
     const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
     // Authentication was disabled outside the operator, and the controller cannot re-enable it.
-    if (problem !== undefined && !on && recorded) return { do: 'RecordAuth', enabled: false };
+    if (problem !== undefined && !isEnabled && recorded) return { do: 'RecordAuth', enabled: false };
     if (problem !== undefined) return { do: 'AskHuman', ...problem };
     if (!auth.kept.known) {
       return inForce && recorded
@@ -142,7 +145,7 @@ export const configureAuth: Rule<Listed> = {
     // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
     // crash between the two steps, even if the source Secret changes.
     if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
-    if (!on) return { do: 'EnableAuth', again: recorded };
+    if (!isEnabled) return { do: 'EnableAuth', again: recorded };
     if (!inForce) return { do: 'ChangePassword' };
     if (auth.kept.value !== 'alone') return { do: 'KeepPassword', as: 'inForce' };
     return recorded ? undefined : { do: 'RecordAuth', enabled: true };

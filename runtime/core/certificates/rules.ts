@@ -3,7 +3,14 @@
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
 import { lockConfig, openToClients, stopWrongData } from '../members/identity.ts';
-import { authorityToDrop, caChangeMessage, caChangeOf, certificateToUse, togetherIn, unusable } from './ca-change.ts';
+import {
+  certificateToUse,
+  currentCaRotation,
+  debounceRemainingMs,
+  describeCaRotation,
+  dropObsoleteCAs,
+  findCertificateBlocker,
+} from './ca-change.ts';
 
 /**
  * Runs before all rules that start, stop or add members, which need valid certificates, and before the quorum loss
@@ -15,13 +22,13 @@ import { authorityToDrop, caChangeMessage, caChangeOf, certificateToUse, togethe
  */
 export const useCertificates: Rule<Recorded> = {
   about: 'Certificates',
-  answer: (s) => {
+  evaluate: (s) => {
     if (s.quorum.spec.replicas === 0) return undefined;
-    const trouble = unusable(s);
-    if (trouble === undefined) return certificateToUse(s);
-    const { reason, message } = trouble;
+    const problem = findCertificateBlocker(s);
+    if (problem === undefined) return certificateToUse(s);
+    const { reason, message } = problem;
     const meanwhile = isBootstrapped(s)
-      ? (stopWrongData.answer(s) ?? lockConfig.answer(s) ?? openToClients.answer(s))
+      ? (stopWrongData.evaluate(s) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s))
       : undefined;
     return (
       meanwhile ??
@@ -34,19 +41,19 @@ export const useCertificates: Rule<Recorded> = {
 
 /** Batches all changes to the trusted CAs before the first restart, so that each member restarts only once for them. */
 export const collectCaChanges: Rule<Listed> = {
-  answer: (s) => {
-    const dropped = authorityToDrop(s);
+  evaluate: (s) => {
+    const dropped = dropObsoleteCAs(s);
     if (dropped !== undefined) return dropped;
-    const ms = togetherIn(s);
-    const change = ms === 0 ? undefined : caChangeOf(s);
-    return change === undefined ? undefined : wait('CaChanging', caChangeMessage(change), ms);
+    const ms = debounceRemainingMs(s);
+    const change = ms === 0 ? undefined : currentCaRotation(s);
+    return change === undefined ? undefined : wait('CaChanging', describeCaRotation(change), ms);
   },
 };
 
 /** Runs last, so that no other rule has to wait for kubelets and clients. */
 export const waitForNewCertificates: Rule<Listed> = {
-  answer: (s) => {
-    const change = caChangeOf(s);
-    return change === undefined ? undefined : wait('CaChanging', caChangeMessage(change), change.recheckMs);
+  evaluate: (s) => {
+    const change = currentCaRotation(s);
+    return change === undefined ? undefined : wait('CaChanging', describeCaRotation(change), change.recheckMs);
   },
 };

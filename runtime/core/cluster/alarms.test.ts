@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
-import { brokenInvariant } from '../invariants.ts';
-import { agreementOf, alarmsIn, hasRoom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
+import { findViolation } from '../invariants.ts';
+import { activeAlarms, compareHashes, hasHeadroom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
 import type { ObservedMember } from './observed.ts';
 import { type ClusterState, classify } from './state.ts';
 import type { Step } from './steps.ts';
@@ -34,14 +34,14 @@ describe('alarms', () => {
       'etcdserver: no leader',
       'memberID:7 alarm:NEWER ',
     ];
-    const told = (member: ObservedMember): ObservedMember => ({
+    const withErrors = (member: ObservedMember): ObservedMember => ({
       ...member,
       pods: member.pods.map((pod) => ({
         ...pod,
         etcd: pod.etcd.known ? { known: true, value: { ...pod.etcd.value, errors } } : pod.etcd,
       })),
     });
-    assert.deepEqual(alarmsIn(classify({ ...s.observed, members: s.observed.members.map(told) })), [
+    assert.deepEqual(activeAlarms(classify({ ...s.observed, members: s.observed.members.map(withErrors) })), [
       { memberId: '91bc3c398fb3c146', alarm: 'NOSPACE' },
       { memberId: 'a1', alarm: 'CORRUPT' },
     ]);
@@ -49,7 +49,7 @@ describe('alarms', () => {
 
   it('are ignored if they come from the data of another cluster', () => {
     const s = clusterState('alarm CORRUPT a1', '', '', '');
-    assert.deepEqual(alarmsIn({ ...s, clusterID: 'another' }), []);
+    assert.deepEqual(activeAlarms({ ...s, clusterID: 'another' }), []);
   });
 });
 
@@ -61,28 +61,28 @@ describe('space', () => {
     assert.equal(spaceOf(without)?.quota, 2n << 30n);
   });
 
-  for (const [size, inUse, room, fragmented, near] of [
+  for (const [size, inUse, headroom, fragmented, near] of [
     [79n, 79n, true, false, false],
     [80n, 75n, true, true, true],
     [90n, 10n, true, true, true],
     [91n, 76n, false, false, true],
   ] as const) {
-    it(`of ${size} with ${inUse} in use and a quota of 100 ${room ? 'has' : 'has no'} headroom`, () => {
+    it(`of ${size} with ${inUse} in use and a quota of 100 ${headroom ? 'has' : 'has no'} headroom`, () => {
       const space = { size, inUse, quota: 100n };
-      assert.deepEqual([hasRoom(space), isFragmented(space), isNearQuota(space)], [room, fragmented, near]);
+      assert.deepEqual([hasHeadroom(space), isFragmented(space), isNearQuota(space)], [headroom, fragmented, near]);
     });
   }
 });
 
 describe('agreement', () => {
   it('needs more than half of all voters, not of those that reported a hash', () => {
-    assert.equal(agreementOf(clusterState('', ' | hash 7/9/1', '', ''))?.majority.length, 0);
-    assert.equal(agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ''))?.majority.length, 2);
+    assert.equal(compareHashes(clusterState('', ' | hash 7/9/1', '', ''))?.majority.length, 0);
+    assert.equal(compareHashes(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ''))?.majority.length, 2);
   });
 
   it('counts a voter with another compact revision as incomparable, not as differing', () => {
-    const found = agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ' | hash 8/9/3'));
-    assert.deepEqual([found?.differing, found?.silent], [[], ['demo-2']]);
+    const found = compareHashes(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ' | hash 8/9/3'));
+    assert.deepEqual([found?.differing, found?.incomparable], [[], ['demo-2']]);
   });
 });
 
@@ -96,21 +96,21 @@ describe('the invariants', () => {
   const agree = [' | hash 7/9/1', ' | hash 7/9/1', ' | hash 7/9/1'] as const;
 
   it('allow disarming CORRUPT only if every voter reports the same hash', () => {
-    assert.equal(brokenInvariant(clusterState('', ...agree), disarm('CORRUPT')), undefined);
+    assert.equal(findViolation(clusterState('', ...agree), disarm('CORRUPT')), undefined);
     assert.match(
-      brokenInvariant(clusterState('', agree[0], agree[1], ' | hash 8/9/1'), disarm('CORRUPT')) ?? '',
+      findViolation(clusterState('', agree[0], agree[1], ' | hash 8/9/1'), disarm('CORRUPT')) ?? '',
       /differs/,
     );
-    assert.match(brokenInvariant(clusterState('', agree[0], agree[1], ''), disarm('CORRUPT')) ?? '', /not every voter/);
+    assert.match(findViolation(clusterState('', agree[0], agree[1], ''), disarm('CORRUPT')) ?? '', /not every voter/);
   });
 
   it('block disarming NOSPACE while a database is at its quota', () => {
     const full = clusterState('', ' | space 3/3/16', ' | space 3/3/16', ' | space 16/3/16');
-    assert.match(brokenInvariant(full, disarm('NOSPACE')) ?? '', /not every voter/);
+    assert.match(findViolation(full, disarm('NOSPACE')) ?? '', /not every voter/);
   });
 
   it('block defragmenting the leader, and any member while another is unhealthy', () => {
-    const well = clusterState('', '', '', '');
+    const healthy = clusterState('', '', '', '');
     const of = (s: ClusterState, ordinal: number): Step => {
       const pod = s.slots[ordinal]?.pod;
       assert.ok(pod);
@@ -123,16 +123,16 @@ describe('the invariants', () => {
         repair: { member: `demo-${ordinal}`, cause: 'SpaceFragmented' },
       };
     };
-    assert.equal(brokenInvariant(well, of(well, 1)), undefined);
-    assert.match(brokenInvariant(well, of(well, 0)) ?? '', /demo-0 is the leader/);
-    const ill = classify({
-      ...well.observed,
-      members: well.observed.members.map((member) =>
+    assert.equal(findViolation(healthy, of(healthy, 1)), undefined);
+    assert.match(findViolation(healthy, of(healthy, 0)) ?? '', /demo-0 is the leader/);
+    const degraded = classify({
+      ...healthy.observed,
+      members: healthy.observed.members.map((member) =>
         member.ordinal === 2
           ? { ...member, pods: member.pods.map((pod) => ({ ...pod, etcd: { known: false, why: 'silent' } as const })) }
           : member,
       ),
     });
-    assert.match(brokenInvariant(ill, of(ill, 1)) ?? '', /1 of 3 voters are not healthy/);
+    assert.match(findViolation(degraded, of(degraded, 1)) ?? '', /1 of 3 voters are not healthy/);
   });
 });

@@ -1,7 +1,7 @@
 /** Interprets etcd's NOSPACE and CORRUPT alarms, and the database sizes and hashes that members report. */
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
-import { amountOf } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod } from './observed.ts';
 import type { ClusterState, Slot } from './state.ts';
@@ -9,7 +9,7 @@ import type { ClusterState, Slot } from './state.ts';
 /** etcd lists its alarms in every Status response, with a decimal member ID and version-dependent spacing. */
 const ALARM = /^memberID:(\d+)\s+alarm:(NOSPACE|CORRUPT)\s*$/;
 
-const alarmsOf = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
+const parseAlarms = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
   errors.flatMap((error) => {
     const [, id, alarm] = ALARM.exec(error) ?? [];
     return id === undefined || alarm === undefined
@@ -17,22 +17,22 @@ const alarmsOf = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
       : [{ memberId: BigInt(id).toString(16), alarm: alarm as EtcdAlarm['alarm'] }];
   });
 
-export const tellsOfCorruption = ({ etcd }: ObservedPod): boolean =>
-  etcd.known && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'CORRUPT');
+export const reportsCorruption = ({ etcd }: ObservedPod): boolean =>
+  etcd.known && parseAlarms(etcd.value).some(({ alarm }) => alarm === 'CORRUPT');
 
 /**
  * Whether a voter may have more free pages than it reports because etcd is rejecting writes. The reported size is no
  * indication, since etcd may have counted only some of the pages that a compaction freed.
  */
 export const mayHideFreePages = ({ etcd }: ObservedPod): boolean =>
-  etcd.known && !etcd.value.isLearner && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
+  etcd.known && !etcd.value.isLearner && parseAlarms(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
 /** The alarms according to the most up-to-date member, since alarms are replicated through the Raft log. */
-export const alarmsIn = ({ occupied, clusterID }: ClusterState): readonly EtcdAlarm[] => {
-  const answers = occupied.flatMap(({ pod }) =>
+export const activeAlarms = ({ occupied, clusterID }: ClusterState): readonly EtcdAlarm[] => {
+  const responses = occupied.flatMap(({ pod }) =>
     pod?.etcd.known === true && pod.etcd.value.clusterId === clusterID ? [pod.etcd.value] : [],
   );
-  const [latest] = answers.toSorted((a, b) =>
+  const [latest] = responses.toSorted((a, b) =>
     a.raftAppliedIndex === b.raftAppliedIndex
       ? a.memberId < b.memberId
         ? -1
@@ -41,7 +41,7 @@ export const alarmsIn = ({ occupied, clusterID }: ClusterState): readonly EtcdAl
         ? -1
         : 1,
   );
-  return latest === undefined ? [] : alarmsOf(latest);
+  return latest === undefined ? [] : parseAlarms(latest);
 };
 
 // Database size
@@ -59,15 +59,15 @@ export type Space = {
 export const spaceOf = ({ pod, member }: Slot): Space | undefined => {
   if (pod?.etcd.known !== true) return undefined;
   const { dbSize, dbSizeInUse, dbSizeQuota } = pod.etcd.value;
-  const asked = BigInt(member.spec.options?.quotaBackendBytes ?? 0);
+  const configured = BigInt(member.spec.options?.quotaBackendBytes ?? 0);
   // etcd 3.5 does not report its quota, so fall back to the spec. During a rollout, the member may still be running
   // with the previous value.
-  const quota = dbSizeQuota ?? (asked > 0n ? asked : DEFAULT_QUOTA);
+  const quota = dbSizeQuota ?? (configured > 0n ? configured : DEFAULT_QUOTA);
   return { size: dbSize, inUse: dbSizeInUse, quota: quota > 0n ? quota : DEFAULT_QUOTA };
 };
 
 /** Whether at least 10% of the quota is free. With less, the next few writes would raise the alarm again. */
-export const hasRoom = ({ size, quota }: Space): boolean => size * 10n <= quota * 9n;
+export const hasHeadroom = ({ size, quota }: Space): boolean => size * 10n <= quota * 9n;
 
 /** Whether defragmentation would help, which is the case when at most 75% of the quota is in use. */
 export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 4n <= quota * 3n;
@@ -79,15 +79,15 @@ export const isNearQuota = ({ size, quota }: Space): boolean => size * 5n >= quo
 export const volumeBytes = ({ volume, member }: Slot): number | undefined => {
   const inMemory = member.spec.template.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
   const size = volume?.capacity ?? volume?.requested ?? inMemory;
-  return size === undefined ? undefined : amountOf(size);
+  return size === undefined ? undefined : quantityToNumber(size);
 };
 
 // Data consistency
 
 /** The hash that one voter reports, formatted for a message. */
-export type Testimony = { readonly slot: Slot; readonly said: string };
+export type HashReport = { readonly slot: Slot; readonly reported: string };
 
-export type Agreement = {
+export type HashComparison = {
   /** The number of voters that etcd lists. */
   readonly voters: number;
   /** The voters with identical data if they form a majority, otherwise empty. */
@@ -95,26 +95,26 @@ export type Agreement = {
   /** Voters whose data is known to differ from the majority's. */
   readonly differing: readonly Slot[];
   /** Names of the voters without a comparable hash. */
-  readonly silent: readonly string[];
-  readonly said: readonly Testimony[];
+  readonly incomparable: readonly string[];
+  readonly reported: readonly HashReport[];
 };
 
 /**
  * Compares the hashes of the voters. Two hashes are comparable only if both the revision and the compact revision
  * match. Returns undefined if the member list, and therefore the size of a majority, is unknown.
  */
-export const agreementOf = (s: ClusterState): Agreement | undefined => {
+export const compareHashes = (s: ClusterState): HashComparison | undefined => {
   if (!s.observed.membership.known) return undefined;
   const voters = s.observed.membership.value.members.filter(({ isLearner }) => !isLearner);
   const groups = new Map<string, Slot[]>();
-  const said: Testimony[] = [];
-  const silent: string[] = [];
+  const reports: HashReport[] = [];
+  const incomparable: string[] = [];
   const historyOf = new Map<Slot, string>();
   for (const { id, name } of voters) {
     const slot = s.occupied.find(({ memberID }) => memberID === id);
     const hash = slot?.pod?.hash;
     if (slot === undefined || slot.identity.is !== 'proven' || hash?.known !== true) {
-      silent.push(slot?.member.name ?? (name === '' ? id : name));
+      incomparable.push(slot?.member.name ?? (name === '' ? id : name));
       continue;
     }
     const { hash: value, hashRevision, compactRevision } = hash.value;
@@ -124,17 +124,20 @@ export const agreementOf = (s: ClusterState): Agreement | undefined => {
     groups.set(key, [...(groups.get(key) ?? []), slot]);
     // etcd reports -1 if it has never compacted.
     const compacted = compactRevision > 0n ? `, compacted at ${compactRevision}` : '';
-    said.push({ slot, said: `${slot.member.name} ${value.toString(16)} at revision ${hashRevision}${compacted}` });
+    reports.push({
+      slot,
+      reported: `${slot.member.name} ${value.toString(16)} at revision ${hashRevision}${compacted}`,
+    });
   }
   const agreed = [...groups.values()].find(({ length }) => length * 2 > voters.length) ?? [];
   const [one] = agreed;
-  const others = said.filter(({ slot }) => one !== undefined && !agreed.includes(slot)).map(({ slot }) => slot);
+  const others = reports.filter(({ slot }) => one !== undefined && !agreed.includes(slot)).map(({ slot }) => slot);
   const comparable = (slot: Slot): boolean => one !== undefined && historyOf.get(slot) === historyOf.get(one);
   return {
     voters: voters.length,
     majority: agreed,
     differing: others.filter(comparable),
-    silent: [...silent, ...others.filter((slot) => !comparable(slot)).map(({ member }) => member.name)],
-    said,
+    incomparable: [...incomparable, ...others.filter((slot) => !comparable(slot)).map(({ member }) => member.name)],
+    reported: reports,
   };
 };

@@ -1,38 +1,38 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ConditionValue, conditions } from './conditions.ts';
+import { buildConditions, type ConditionValue } from './conditions.ts';
 
 const at = (time: string): number => Date.parse(time);
-const said: ConditionValue = { status: 'False', reason: 'Starting', message: 'its Pod is starting' };
-const first = conditions(undefined, at('2026-01-01T00:00:00Z'), 1, { Ready: said });
+const value: ConditionValue = { status: 'False', reason: 'Starting', message: 'its Pod is starting' };
+const first = buildConditions(undefined, at('2026-01-01T00:00:00Z'), 1, { Ready: value });
 
 describe('a condition', () => {
   it('keeps its transition time if only reason and message change', () => {
-    const next = { ...said, reason: 'Restarting', message: 'its Pod is terminating' } as const;
-    assert.deepEqual(conditions(first, at('2026-01-01T01:00:00Z'), 2, { Ready: next }), [
+    const next = { ...value, reason: 'Restarting', message: 'its Pod is terminating' } as const;
+    assert.deepEqual(buildConditions(first, at('2026-01-01T01:00:00Z'), 2, { Ready: next }), [
       { type: 'Ready', ...next, lastTransitionTime: '2026-01-01T00:00:00.000Z', observedGeneration: 2 },
     ]);
   });
 
   it('gets a new transition time when its status changes', () => {
-    const [turned] = conditions(first, at('2026-01-01T01:00:00Z'), 1, { Ready: { ...said, status: 'True' } });
+    const [turned] = buildConditions(first, at('2026-01-01T01:00:00Z'), 1, { Ready: { ...value, status: 'True' } });
     assert.equal(turned?.lastTransitionTime, '2026-01-01T01:00:00.000Z');
   });
 
   it('does not take the transition time of a condition of another type', () => {
-    const [other] = conditions(first, at('2026-01-01T01:00:00Z'), 1, { Synced: said });
+    const [other] = buildConditions(first, at('2026-01-01T01:00:00Z'), 1, { Synced: value });
     assert.equal(other?.lastTransitionTime, '2026-01-01T01:00:00.000Z');
   });
 
   it('truncates a long message to the length that the API allows', () => {
-    const [long] = conditions(undefined, 0, 1, { Ready: { ...said, message: 'x'.repeat(5_000) } });
+    const [long] = buildConditions(undefined, 0, 1, { Ready: { ...value, message: 'x'.repeat(5_000) } });
     assert.equal(long?.message?.length, 1_000);
     assert.match(long?.message ?? '', /…$/);
   });
 
   it('contains no lone surrogates, which the API server would replace', () => {
     for (const message of ['😀'.repeat(600), '😀'.slice(0, 1)]) {
-      const [short] = conditions(undefined, 0, 1, { Ready: { ...said, message: `.${message}` } });
+      const [short] = buildConditions(undefined, 0, 1, { Ready: { ...value, message: `.${message}` } });
       assert.ok(short?.message?.isWellFormed());
     }
   });

@@ -10,7 +10,7 @@ import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/et
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { RetainedMember } from '../../../api/retained-notes.ts';
+import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
 import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
@@ -48,7 +48,7 @@ export type ObservedNode =
   | { readonly is: 'gone' };
 
 /** A node that can mount a volume. If the PersistentVolume allows several, this is the healthiest one. */
-export type ObservedHome = {
+export type ObservedVolumeNode = {
   /** For messages: `node n2`. */
   readonly name: string;
   /** Undefined unless exactly one node can mount the volume. */
@@ -61,9 +61,9 @@ export type ObservedSeed = {
   /** The last output of the container that reports the result. */
   readonly report: string | undefined;
   /** The first container that failed, is crash-looping or cannot start, with its last output. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   /** The source that the Pod was created from. Only set if it restores a snapshot. */
-  readonly madeFrom?: string | undefined;
+  readonly createdFrom?: string | undefined;
 };
 
 export type WrittenEntries = { readonly written: number; readonly lastAt: Instant };
@@ -154,17 +154,17 @@ export type ObservedVolume = {
   /** The PersistentVolumeClaim's most relevant resize condition, such as `ControllerResizeError`. */
   readonly resize?: { readonly type: string; readonly message: string | undefined } | undefined;
   /** The class and size that it was created with. Absent on volumes created by older operator versions. */
-  readonly madeWith?: string | undefined;
+  readonly createdWith?: string | undefined;
   /** Whether it was provisioned early, in which case its node was chosen before the member's Pod existed. */
   readonly madeEarly?: boolean;
   /** As {@link ObservedPod.metadata}. */
   readonly metadata: string | undefined;
   /** Why provisioning fails, from the PersistentVolumeClaim's Events. Only read while it is pending. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   /**
    * Where the volume can be mounted. Only read while its Pod is unschedulable or its node is gone or out of service.
    */
-  readonly home?: Fact<ObservedHome> | undefined;
+  readonly home?: Fact<ObservedVolumeNode> | undefined;
 };
 
 /** A Pod that makes the scheduler choose a node for the early volume of the same incarnation. */
@@ -176,7 +176,7 @@ export type ObservedPlaceholder = {
 
 /** An empty volume that is provisioned ahead of time for the next member. */
 export type ObservedEarlyVolume = ObservedPlaceholder & {
-  readonly madeWith: string | undefined;
+  readonly createdWith: string | undefined;
   /** Whether it is bound or the scheduler has chosen its node. */
   readonly isPlaced: boolean;
 };
@@ -214,7 +214,7 @@ export type ObservedMember = {
   /** Whether the `retry` annotation is set, which restarts the member even though its data was rejected. */
   readonly retry: boolean;
   /** Whether the `lead` annotation is set. */
-  readonly askedToLead?: boolean;
+  readonly leadRequested?: boolean;
   /** Name of its Pod in `spec.resourceRefs`, which the controller writes before creating the Pod. */
   readonly claimedPod: string | undefined;
   readonly spec: EtcdMemberSpec;
@@ -257,7 +257,7 @@ export type ObservedBudget = {
  * Timeouts that are set by the controller's flags. `nodeMs` is how long a node may be unavailable before its members
  * are replaced.
  */
-export type Patience = {
+export type Timeouts = {
   readonly nodeMs: number;
   /** For in-memory members. Their data is lost if the machine was off, so a long wait gains nothing. */
   readonly memoryNodeMs: number;
@@ -442,7 +442,7 @@ export type Observed = {
   readonly backups?: readonly StoreLocation[] | undefined;
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
-  readonly patience?: Patience | undefined;
+  readonly timeouts?: Timeouts | undefined;
   /** The EtcdRestores that reference this cluster. */
   readonly restores?: readonly ObservedRestore[] | undefined;
   /** Absent if this cluster has no unfinished EtcdDefrag. */

@@ -21,7 +21,7 @@ export const isBeforeTakeover = (quorum: ObservedQuorum | undefined): boolean =>
 export const oldService = ({ spec }: ObservedQuorum, cluster: string): string => spec.takeover?.service ?? cluster;
 
 /** The old members that etcd still lists. Empty if the member list is unknown. */
-export const oldMembersIn = ({ quorum, observed }: ClusterState): readonly EtcdMember[] => {
+export const listedOldMembers = ({ quorum, observed }: ClusterState): readonly EtcdMember[] => {
   const recorded = quorum?.status.takingOver?.oldMembers ?? [];
   return observed.membership.known
     ? observed.membership.value.members.filter(({ id }) => recorded.some((old) => old.id === id))
@@ -29,22 +29,22 @@ export const oldMembersIn = ({ quorum, observed }: ClusterState): readonly EtcdM
 };
 
 /** The endpoint of the old member with this ID. */
-const placeOf = ({ clusterID, observed }: ClusterState, id: string): ObservedOldMember | undefined =>
+const findOldMember = ({ clusterID, observed }: ClusterState, id: string): ObservedOldMember | undefined =>
   knownOr(observed.oldMembers, []).find(
     ({ etcd }) => etcd.known && etcd.value.memberId === id && etcd.value.clusterId === clusterID,
   );
 
 /** Name of the Pod in which the old member with this ID runs. */
-export const oldMemberPod = (s: ClusterState, id: string): string | undefined => placeOf(s, id)?.name;
+export const oldMemberPod = (s: ClusterState, id: string): string | undefined => findOldMember(s, id)?.name;
 
-const answerOf = (s: ClusterState, id: string): EtcdMemberStatus | undefined =>
-  knownOr<EtcdMemberStatus | undefined>(placeOf(s, id)?.etcd, undefined);
+const oldMemberStatus = (s: ClusterState, id: string): EtcdMemberStatus | undefined =>
+  knownOr<EtcdMemberStatus | undefined>(findOldMember(s, id)?.etcd, undefined);
 
 type RecordedOldMember = { readonly id: string; readonly name: string; readonly answer: EtcdMemberStatus | undefined };
 
 /** The responses of the recorded old members. Works without a member list. */
-export const answersOfOld = (s: ClusterState): readonly RecordedOldMember[] =>
-  (s.quorum?.status.takingOver?.oldMembers ?? []).map(({ id, name }) => ({ id, name, answer: answerOf(s, id) }));
+export const oldMemberStatuses = (s: ClusterState): readonly RecordedOldMember[] =>
+  (s.quorum?.status.takingOver?.oldMembers ?? []).map(({ id, name }) => ({ id, name, answer: oldMemberStatus(s, id) }));
 
 /**
  * Whether old members may be running alongside a recovered cluster, or return later. The controller cannot stop them,
@@ -58,12 +58,14 @@ export const mayOldMembersRun = ({ quorum, observed: { oldMembers } }: ClusterSt
 
 /** Whether old members may still be voters. Without a member list, this falls back to the takeover record. */
 export const hasOldMembers = (s: ClusterState): boolean =>
-  s.observed.membership.known ? oldMembersIn(s).length > 0 : (s.quorum?.status.takingOver?.oldMembers ?? []).length > 0;
+  s.observed.membership.known
+    ? listedOldMembers(s).length > 0
+    : (s.quorum?.status.takingOver?.oldMembers ?? []).length > 0;
 
 /** The endpoint of the old member with this ID, if it is a voter and has a leader. */
 export const healthyOldMember = (s: ClusterState, id: string): ObservedOldMember | undefined =>
-  answerOf(s, id)?.leaderId !== undefined && oldMembersIn(s).some((old) => old.id === id && !old.isLearner)
-    ? placeOf(s, id)
+  oldMemberStatus(s, id)?.leaderId !== undefined && listedOldMembers(s).some((old) => old.id === id && !old.isLearner)
+    ? findOldMember(s, id)
     : undefined;
 
 /** Whether the voter with this ID, new or old, is healthy. */
@@ -71,26 +73,27 @@ export const isHealthy = (s: ClusterState, id: string): boolean =>
   s.occupied.some((slot) => slot.memberID === id && isHealthyVoter(slot)) || healthyOldMember(s, id) !== undefined;
 
 /** Whether an old member has left, after which the takeover can no longer be rolled back. */
-const hasLeft = (s: ClusterState): boolean => {
+const hasOldMemberLeft = (s: ClusterState): boolean => {
   const { takingOver } = s.quorum?.status ?? {};
   return (
     takingOver !== undefined &&
-    (s.observed.membership.known ? oldMembersIn(s) : takingOver.oldMembers).length < takingOver.size
+    (s.observed.membership.known ? listedOldMembers(s) : takingOver.oldMembers).length < takingOver.size
   );
 };
 
-export const hasConsent = ({ quorum }: ClusterState): boolean =>
+export const isTakeoverConfirmed = ({ quorum }: ClusterState): boolean =>
   quorum?.status.takingOver !== undefined && quorum.spec.takeover?.clusterID === quorum.status.takingOver.clusterID;
 
 /** Whether the user withdrew the confirmation in time. The new members then leave and the old ones carry on. */
-export const isGivenBack = (s: ClusterState): boolean => hasOldMembers(s) && !hasConsent(s) && !hasLeft(s);
+export const isTakeoverRolledBack = (s: ClusterState): boolean =>
+  hasOldMembers(s) && !isTakeoverConfirmed(s) && !hasOldMemberLeft(s);
 
 /** Whether the cluster is paused. It cannot be during a takeover, because the old members need the new ones' votes. */
 export const isPaused = (s: ClusterState): boolean => s.quorum?.spec.replicas === 0 && !hasOldMembers(s);
 
 /** How many members this operator should run. */
-export const wantedSize = (s: ClusterState): number => {
-  if (isGivenBack(s)) return 0;
+export const desiredSize = (s: ClusterState): number => {
+  if (isTakeoverRolledBack(s)) return 0;
   const replicas = s.quorum?.spec.replicas ?? 0;
   return replicas === 0 && hasOldMembers(s) ? s.occupied.length : replicas;
 };

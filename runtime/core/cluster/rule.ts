@@ -22,7 +22,7 @@ export type Topic =
 /** A planner rule. The phase that contains it has already narrowed the state to `S`. */
 export type Rule<S extends ClusterState = ClusterState> = {
   readonly about?: Topic;
-  readonly answer: (s: S) => Step | undefined;
+  readonly evaluate: (s: S) => Step | undefined;
   /**
    * Whether later rules may run first after this rule's step has failed, so that a failing cleanup blocks no repair.
    */

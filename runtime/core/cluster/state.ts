@@ -3,12 +3,12 @@
  * this file decides what to do.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { hasPeerURL, incarnationName, seedOf } from '../../../api/names.ts';
+import { hasPeerURL, incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
 import type { Fact } from './fact.ts';
 import { known, knownOr, unknown } from './fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedVolume } from './observed.ts';
-import { authoritiesOf, type CertificateRole, type Trust, trustBundle } from './trust.ts';
+import { type CertificateRole, type Trust, trustBundle, trustedCAs } from './trust.ts';
 
 /** Whether a running member has the data that it is expected to have. */
 export type Identity =
@@ -94,19 +94,19 @@ const mostFrequent = (records: readonly (string | undefined)[]): string | undefi
  * which must not be mistaken for a new cluster. If records conflict, the EtcdQuorum takes precedence, followed by the
  * copy in the EtcdCluster. Members and volumes come last because their records may predate a recovery.
  */
-const clusterIDOf = (observed: Observed): string | undefined =>
+const resolveClusterID = (observed: Observed): string | undefined =>
   mostFrequent([observed.quorum?.status.clusterID]) ??
   mostFrequent([
     observed.etcdCluster.known && observed.etcdCluster.value.exists ? observed.etcdCluster.value.clusterID : undefined,
   ]) ??
-  mostFrequent(witnesses(observed).map(({ status }) => status.clusterID)) ??
-  mostFrequent(witnesses(observed).flatMap(({ volumes }) => volumes.map(({ clusterID }) => clusterID)));
+  mostFrequent(membersWithValidRecords(observed).map(({ status }) => status.clusterID)) ??
+  mostFrequent(membersWithValidRecords(observed).flatMap(({ volumes }) => volumes.map(({ clusterID }) => clusterID)));
 
 /**
  * The members whose recorded cluster ID counts. This excludes members that are being deleted with an earlier
  * EtcdCluster of the same name, or the new one would inherit the ID of a cluster whose data is being deleted.
  */
-const witnesses = ({ members, quorum }: Observed): readonly ObservedMember[] =>
+const membersWithValidRecords = ({ members, quorum }: Observed): readonly ObservedMember[] =>
   members.filter(
     ({ deleting, firstClusterUID }) =>
       !deleting ||
@@ -154,7 +154,7 @@ export const replacedIncarnation = ({ target = '', recovery }: Operation): strin
  * - Without a quorum, the newest incarnation if its Pod or volume exists, since the member's record is written later.
  * - Failing that, the one in the member's record, or else the only one that has a Pod or volume.
  */
-const incarnationOf = (
+const resolveIncarnation = (
   observed: Observed,
   member: ObservedMember,
   clusterID: string | undefined,
@@ -184,10 +184,10 @@ const incarnationOf = (
   }
   const existing = [...member.pods, ...member.volumes];
   const begun = existing.find(({ name }) => name === member.claimedPod)?.incarnation;
-  return begun ?? recorded ?? only(existing.filter(({ deleting }) => !deleting).map((thing) => thing.incarnation));
+  return begun ?? recorded ?? only(existing.filter(({ deleting }) => !deleting).map((object) => object.incarnation));
 };
 
-const identityOf = (
+const verifyIdentity = (
   pod: ObservedPod | undefined,
   volume: ObservedVolume | undefined,
   slot: {
@@ -198,36 +198,36 @@ const identityOf = (
   if (pod === undefined) return { is: 'unknown', why: 'no Pod' };
   if (pod.container.state !== 'running') return { is: 'unknown', why: 'etcd is not running' };
   if (!pod.etcd.known) return { is: 'unknown', why: pod.etcd.why };
-  const answer = pod.etcd.value;
+  const response = pod.etcd.value;
   if (slot.clusterID === undefined) return { is: 'unknown', why: 'the cluster is not bootstrapped yet' };
-  if (answer.clusterId !== slot.clusterID) {
+  if (response.clusterId !== slot.clusterID) {
     return {
       is: 'foreign',
       reason: 'ForeignData',
-      why: `${pod.name} has the data of cluster ${answer.clusterId}, expected ${slot.clusterID}`,
+      why: `${pod.name} has the data of cluster ${response.clusterId}, expected ${slot.clusterID}`,
     };
   }
   if (slot.memberID === undefined) return { is: 'unknown', why: 'its member ID is not known yet' };
-  if (answer.memberId !== slot.memberID) {
+  if (response.memberId !== slot.memberID) {
     return {
       is: 'foreign',
       reason: 'ForeignIdentity',
-      why: `${pod.name} runs as member ${answer.memberId}, expected ${slot.memberID}`,
+      why: `${pod.name} runs as member ${response.memberId}, expected ${slot.memberID}`,
     };
   }
   const floor = volume?.revisionFloor;
-  if (floor !== undefined && answer.revision < floor) {
+  if (floor !== undefined && response.revision < floor) {
     // A member's revision is temporarily too low while it replays its log. Only on a ready member, which has applied
     // everything that its leader had committed, does a low revision indicate data loss.
-    return pod.ready && answer.leaderId !== undefined
+    return pod.ready && response.leaderId !== undefined
       ? {
           is: 'foreign',
           reason: 'RevisionTooLow',
-          why: `${pod.name} is at revision ${answer.revision}, but had already reached ${floor}`,
+          why: `${pod.name} is at revision ${response.revision}, but had already reached ${floor}`,
         }
-      : { is: 'unknown', why: `at revision ${answer.revision}, expected at least ${floor}` };
+      : { is: 'unknown', why: `at revision ${response.revision}, expected at least ${floor}` };
   }
-  if (answer.leaderId === undefined) return { is: 'unknown', why: 'it has no leader' };
+  if (response.leaderId === undefined) return { is: 'unknown', why: 'it has no leader' };
   return { is: 'proven' };
 };
 
@@ -237,7 +237,7 @@ const identityOf = (
  * incarnation has its own. If the record of the recovery was lost too, a member's recorded volume is never classified
  * this way.
  */
-const isLost = (
+const isFromFormerCluster = (
   observed: Observed,
   { status }: ObservedMember,
   volume: ObservedVolume,
@@ -256,33 +256,35 @@ const isLost = (
 /**
  * The Pod and volume of a restore in place, which do not belong to the slot until the restored data replaces the old.
  */
-const preparedIn = (observed: Observed, { name, pods, volumes }: ObservedMember): Slot['prepared'] => {
+const preparedObjects = (observed: Observed, { name, pods, volumes }: ObservedMember): Slot['prepared'] => {
   const { restoring, operation } = observed.quorum?.status ?? {};
   const takenOver = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
   if (restoring?.target !== name || takenOver) return { pods: [], volumes: [] };
   const own = incarnationName(name, restoring.incarnation);
   return {
-    pods: pods.filter((pod) => pod.name === own || pod.name === seedOf(own)),
+    pods: pods.filter((pod) => pod.name === own || pod.name === seedPodNameFor(own)),
     volumes: volumes.filter((volume) => volume.name === own),
   };
 };
 
-const slotOf = (observed: Observed, whole: ObservedMember, clusterID: string | undefined): Slot => {
-  const lostVolumes = whole.volumes.filter((volume) => isLost(observed, whole, volume, clusterID));
-  const prepared = preparedIn(observed, whole);
+const classifySlot = (observed: Observed, observedMember: ObservedMember, clusterID: string | undefined): Slot => {
+  const lostVolumes = observedMember.volumes.filter((volume) =>
+    isFromFormerCluster(observed, observedMember, volume, clusterID),
+  );
+  const prepared = preparedObjects(observed, observedMember);
   const member =
     lostVolumes.length + prepared.pods.length + prepared.volumes.length === 0
-      ? whole
+      ? observedMember
       : {
-          ...whole,
-          pods: without(whole.pods, prepared.pods),
-          volumes: without(whole.volumes, [...lostVolumes, ...prepared.volumes]),
+          ...observedMember,
+          pods: without(observedMember.pods, prepared.pods),
+          volumes: without(observedMember.volumes, [...lostVolumes, ...prepared.volumes]),
         };
-  const incarnation = incarnationOf(observed, member, clusterID);
-  const present = <T extends { readonly incarnation: string }>(things: readonly T[]): T | undefined =>
-    things.find((thing) => thing.incarnation === incarnation);
-  const strays = <T extends { readonly incarnation: string }>(things: readonly T[]): readonly T[] =>
-    things.filter((thing) => thing.incarnation !== incarnation);
+  const incarnation = resolveIncarnation(observed, member, clusterID);
+  const present = <T extends { readonly incarnation: string }>(objects: readonly T[]): T | undefined =>
+    objects.find((object) => object.incarnation === incarnation);
+  const strays = <T extends { readonly incarnation: string }>(objects: readonly T[]): readonly T[] =>
+    objects.filter((object) => object.incarnation !== incarnation);
   const pod = present(member.pods);
   const volume = present(member.volumes);
   const name = incarnation === undefined ? undefined : incarnationName(member.name, incarnation);
@@ -298,7 +300,7 @@ const slotOf = (observed: Observed, whole: ObservedMember, clusterID: string | u
           listed.find((one) => name !== undefined && one.name === name),
       );
   const memberID = recorded ?? volume?.memberID ?? (entry.known ? entry.value?.id : undefined);
-  const identity = identityOf(pod, volume, { clusterID, memberID });
+  const identity = verifyIdentity(pod, volume, { clusterID, memberID });
   const { container } = pod ?? {};
   return {
     member,
@@ -326,7 +328,7 @@ const slotOf = (observed: Observed, whole: ObservedMember, clusterID: string | u
 };
 
 /** The leader that most members report, ignoring members with another cluster's data. */
-const leaderOf = (
+const resolveLeader = (
   slots: readonly Slot[],
   { oldMembers }: Observed,
   clusterID: string | undefined,
@@ -340,7 +342,7 @@ const leaderOf = (
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
 /** Sorts all lists, so that the plan does not depend on the order in which objects were read. */
-const inOrder = (observed: Observed, clusterID: string | undefined): Observed => {
+const normalize = (observed: Observed, clusterID: string | undefined): Observed => {
   const { membership } = observed;
   return {
     ...observed,
@@ -364,28 +366,28 @@ const inOrder = (observed: Observed, clusterID: string | undefined): Observed =>
 };
 
 export const classify = (gathered: Observed): ClusterState => {
-  const clusterID = clusterIDOf(gathered);
-  const observed = inOrder(gathered, clusterID);
-  const slots = observed.members.map((member) => slotOf(observed, member, clusterID));
+  const clusterID = resolveClusterID(gathered);
+  const observed = normalize(gathered, clusterID);
+  const slots = observed.members.map((member) => classifySlot(observed, member, clusterID));
   return {
     observed,
     quorum: observed.quorum,
     clusterID,
     slots,
     occupied: slots.filter(({ incarnation }) => incarnation !== undefined),
-    leaderID: leaderOf(slots, observed, clusterID),
-    trust: trustOf(observed),
+    leaderID: resolveLeader(slots, observed, clusterID),
+    trust: buildTrust(observed),
   };
 };
 
-const trustedAs = ({ certificates = [] }: Observed, roles: readonly CertificateRole[]): string | undefined => {
-  const found = certificates.flatMap((one) => (roles.includes(one.role) ? authoritiesOf(one) : []));
+const trustBundleFor = ({ certificates = [] }: Observed, roles: readonly CertificateRole[]): string | undefined => {
+  const found = certificates.flatMap((one) => (roles.includes(one.role) ? trustedCAs(one) : []));
   return found.length === 0 ? undefined : trustBundle(found);
 };
 
-const trustOf = (observed: Observed): Trust => ({
-  client: trustedAs(observed, ['client', 'consumer']),
-  peer: trustedAs(observed, ['peer']),
+const buildTrust = (observed: Observed): Trust => ({
+  client: trustBundleFor(observed, ['client', 'consumer']),
+  peer: trustBundleFor(observed, ['peer']),
 });
 
 export const majority = (voters: number): number => Math.floor(voters / 2) + 1;

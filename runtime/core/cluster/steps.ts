@@ -7,7 +7,7 @@
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { RetainedMember } from '../../../api/retained-notes.ts';
+import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -43,7 +43,7 @@ export type Placement = {
   /**
    * False once the volume has existed, because recreating a lost volume would start a known member without its data.
    */
-  readonly makeVolume: boolean;
+  readonly createVolume: boolean;
   /** Only for an in-memory member that starts from a snapshot. */
   readonly fill?: MemoryFill;
 };

@@ -5,12 +5,12 @@ import {
   type CertificateRole,
   certificateProblem,
   covers,
-  endingSoon,
-  expiringFrom,
-  namesNeeded,
+  expiryWarning,
+  expiryWarningTime,
   type ObservedCertificate,
   type ObservedLeaf,
   type ObservedSecret,
+  requiredDNSNames,
   trustBundle,
 } from './trust.ts';
 
@@ -39,7 +39,7 @@ const certificate = (
   secret: of === 'absent' ? known(undefined) : of === 'unread' ? unknown('forbidden') : known({ ...secret, ...of }),
   inUse: known(undefined),
 });
-const authorities = (count: number, name: string) =>
+const createCAs = (count: number, name: string) =>
   Array.from({ length: count }, (_, n) => ({ fingerprint: `${name}${n}`, subject: name, notAfter: NOW, pem: '' }));
 const trusting = (count: number): ObservedCertificate['inUse'] =>
   known({
@@ -47,7 +47,7 @@ const trusting = (count: number): ObservedCertificate['inUse'] =>
     version: '1',
     ours: true,
     changedAt: undefined,
-    secret: { ...secret, authorities: authorities(count, 'former') },
+    secret: { ...secret, authorities: createCAs(count, 'former') },
   });
 const problem = (observed: ObservedCertificate) => certificateProblem(observed, 'demo', 'ns', NOW);
 const withLeaf = (change: Partial<ObservedLeaf>): Partial<ObservedSecret> => ({ leaf: { ...leaf, ...change } });
@@ -74,12 +74,12 @@ describe('TLS Secret validation', () => {
     ],
     [
       'it doubles the CAs that members trust',
-      { ...certificate({ authorities: authorities(200, 'new') }), inUse: trusting(200) },
+      { ...certificate({ authorities: createCAs(200, 'new') }), inUse: trusting(200) },
       undefined,
     ],
     [
       'members already trust too many CAs',
-      { ...certificate({ authorities: authorities(1, 'new') }), inUse: trusting(400) },
+      { ...certificate({ authorities: createCAs(1, 'new') }), inUse: trusting(400) },
       'SecretTooLarge',
       /would trust 401 CAs.* at most 400 are allowed/,
     ],
@@ -127,11 +127,11 @@ describe('TLS Secret validation', () => {
       undefined,
     ],
   ];
-  for (const [what, observed, reason, words] of table) {
+  for (const [what, observed, reason, pattern] of table) {
     test(`${reason ?? 'no problem'}: ${what}`, () => {
       const found = problem(observed);
       assert.equal(found?.reason, reason);
-      if (words !== undefined) assert.match(found?.message ?? '', words);
+      if (pattern !== undefined) assert.match(found?.message ?? '', pattern);
     });
   }
 
@@ -159,19 +159,19 @@ test('a wildcard covers one label and itself, as in TLS', () => {
 
 test('no certificate needs a name in the cluster domain, which is unknown to the controller', () => {
   for (const role of ['server', 'peer', 'client'] as const) {
-    for (const name of namesNeeded(role, 'demo', 'ns')) assert.match(name, /\.svc$/);
+    for (const name of requiredDNSNames(role, 'demo', 'ns')) assert.match(name, /\.svc$/);
   }
 });
 
 test('the expiry warning starts 30 days ahead or at the last sixth of a shorter lifetime, after cert-manager would renew', () => {
   const year = { notBefore: NOW, notAfter: NOW + 365 * DAY };
-  assert.equal(expiringFrom(year), year.notAfter - 30 * DAY);
+  assert.equal(expiryWarningTime(year), year.notAfter - 30 * DAY);
   const quarter = { notBefore: NOW, notAfter: NOW + 90 * DAY };
-  assert.equal(expiringFrom(quarter), quarter.notAfter - 15 * DAY);
-  assert.ok(expiringFrom(quarter) > quarter.notAfter - 30 * DAY, 'after cert-manager has renewed');
+  assert.equal(expiryWarningTime(quarter), quarter.notAfter - 15 * DAY);
+  assert.ok(expiryWarningTime(quarter) > quarter.notAfter - 30 * DAY, 'after cert-manager has renewed');
   const soon = [certificate(withLeaf({ notBefore: NOW - 80 * DAY, notAfter: NOW + 10 * DAY }))];
-  assert.equal(endingSoon(soon, NOW)?.reason, 'CertificateExpiring');
-  assert.equal(endingSoon([certificate({})], NOW), undefined);
+  assert.equal(expiryWarning(soon, NOW)?.reason, 'CertificateExpiring');
+  assert.equal(expiryWarning([certificate({})], NOW), undefined);
 });
 
 test('equal sets of CAs give identical bundles, because Pods are compared by them', () => {

@@ -5,7 +5,7 @@
 import { clientServiceName, peerServiceName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Fact, Instant } from './fact.ts';
-import { someOf, tooManyTrusted } from './trust-limits.ts';
+import { summarizeNames, tooManyTrusted } from './trust-limits.ts';
 
 /** Who presents a certificate to whom. */
 export type CertificateRole =
@@ -111,7 +111,7 @@ export const peersName = (cluster: string, namespace: string): string => `${peer
  * Peer certificates therefore also need the name of the headless Service, which resolves to every member without the
  * domain.
  */
-export const namesNeeded = (role: CertificateRole, cluster: string, namespace: string): readonly string[] => {
+export const requiredDNSNames = (role: CertificateRole, cluster: string, namespace: string): readonly string[] => {
   const peers = peersName(cluster, namespace);
   switch (role) {
     case 'server':
@@ -142,14 +142,14 @@ const USAGES = {
   consumer: ['clientAuth'],
 } as const satisfies Record<CertificateRole, readonly string[]>;
 
-const WORDS = {
+const ROLE_DESCRIPTIONS = {
   server: 'etcd presents to clients',
   peer: 'members present to each other',
   client: 'the operator presents to etcd',
   consumer: 'applications present to etcd',
 } as const satisfies Record<CertificateRole, string>;
 
-const day = (at: Instant): string => new Date(at).toISOString().replace('.000Z', 'Z');
+const formatTime = (at: Instant): string => new Date(at).toISOString().replace('.000Z', 'Z');
 
 /** The first problem of a Secret in troubleshooting order, or undefined if it is valid. */
 export const certificateProblem = (
@@ -162,11 +162,11 @@ export const certificateProblem = (
   const problem = (reason: Reason, what: string): CertificateProblem => ({
     reason,
     role,
-    message: `Secret ${secretName}, which holds the certificate that ${WORDS[role]}: ${what}`,
+    message: `Secret ${secretName}, which holds the certificate that ${ROLE_DESCRIPTIONS[role]}: ${what}`,
   });
   if (!secret.known) return problem('SecretUnread', secret.why);
   if (secret.value === undefined) return problem('SecretMissing', 'it does not exist in this namespace');
-  const { type, missing, unreadable, tooLarge, leaf, authorities } = secret.value;
+  const { type, missing, unreadable, tooLarge, leaf, authorities: cas } = secret.value;
   if (!TYPES.includes(type)) return problem('SecretWrongType', `its type is ${type}, not ${TYPES.join(' or ')}`);
   if (missing.length > 0) return problem('SecretIncomplete', `it has no ${missing.join(', ')}`);
   if (tooLarge !== undefined) return problem('SecretTooLarge', tooLarge);
@@ -174,19 +174,19 @@ export const certificateProblem = (
     return problem('CertificateUnreadable', unreadable ?? 'tls.crt contains no certificate');
   }
   if (!leaf.keyMatches) return problem('KeyMismatch', 'tls.key does not match tls.crt');
-  if (now >= leaf.notAfter) return problem('CertificateExpired', `tls.crt expired at ${day(leaf.notAfter)}`);
+  if (now >= leaf.notAfter) return problem('CertificateExpired', `tls.crt expired at ${formatTime(leaf.notAfter)}`);
   if (now < leaf.notBefore)
-    return problem('CertificateNotYetValid', `tls.crt is not valid before ${day(leaf.notBefore)}`);
+    return problem('CertificateNotYetValid', `tls.crt is not valid before ${formatTime(leaf.notBefore)}`);
   if (leaf.trustedBy === undefined) {
     return problem('CaMismatch', `tls.crt is not signed by any CA in ca.crt; its issuer is ${leaf.issuer}`);
   }
-  const uncovered = namesNeeded(role, cluster, namespace).filter(
+  const uncovered = requiredDNSNames(role, cluster, namespace).filter(
     (name) => !leaf.names.some((pattern) => covers(pattern, name)),
   );
   if (uncovered.length > 0) {
     return problem(
       'SanMissing',
-      `tls.crt is not valid for ${uncovered.join(', ')}; it includes ${someOf(leaf.names) || 'no DNS name'}`,
+      `tls.crt is not valid for ${uncovered.join(', ')}; it includes ${summarizeNames(leaf.names) || 'no DNS name'}`,
     );
   }
   const unusable = leaf.usages === undefined ? [] : USAGES[role].filter((usage) => !leaf.usages?.includes(usage));
@@ -197,17 +197,17 @@ export const certificateProblem = (
     );
   const trusted = inUseOf(certificate)?.authorities ?? [];
   // A CA that members already trust does not block a renewal, because older etcd releases are more lenient.
-  const added = authorities.find(
+  const added = cas.find(
     ({ fingerprint, rejected }) => rejected !== undefined && !trusted.some((one) => one.fingerprint === fingerprint),
   );
   if (leaf.rejected !== undefined) return problem('CertificateUnreadable', `etcd rejects tls.crt: ${leaf.rejected}`);
   if (added !== undefined) return problem('CertificateUnreadable', `etcd rejects ca.crt: ${added.rejected}`);
-  const excess = tooManyTrusted(trusted, authorities);
+  const excess = tooManyTrusted(trusted, cas);
   return excess === undefined ? undefined : problem('SecretTooLarge', excess);
 };
 
 /** The problem of the first Secret that has one. */
-export const firstProblem = (
+export const firstCertificateProblem = (
   certificates: readonly ObservedCertificate[] | undefined,
   cluster: string,
   namespace: string,
@@ -226,7 +226,7 @@ const MAX_NOTICE_MS = 30 * 24 * 3_600_000;
  * When the expiry warning starts: with a sixth of the lifetime left, but at most 30 days before expiry. cert-manager
  * renews with a third of the lifetime left, so a warning means that the renewal failed.
  */
-export const expiringFrom = ({ notBefore, notAfter }: Pick<ObservedLeaf, 'notBefore' | 'notAfter'>): Instant =>
+export const expiryWarningTime = ({ notBefore, notAfter }: Pick<ObservedLeaf, 'notBefore' | 'notAfter'>): Instant =>
   notAfter - Math.min(MAX_NOTICE_MS, (notAfter - notBefore) / 6);
 
 /** The controller's copy of the Secret. Undefined if there is none or the controller did not create it. */
@@ -234,20 +234,20 @@ export const inUseOf = ({ inUse }: ObservedCertificate): ObservedSecret | undefi
   inUse.known && inUse.value?.ours === true ? inUse.value.secret : undefined;
 
 /** The CA that signed the certificate in this Secret. */
-export const anchorOf = ({ leaf, authorities }: ObservedSecret): ObservedCA | undefined =>
-  authorities.find(({ fingerprint }) => fingerprint === leaf?.trustedBy);
+export const trustAnchor = ({ leaf, authorities: cas }: ObservedSecret): ObservedCA | undefined =>
+  cas.find(({ fingerprint }) => fingerprint === leaf?.trustedBy);
 
 /**
  * The CAs that are needed to verify this certificate. Until the controller has its copy, they come from the user's
  * Secret.
  */
-export const authoritiesOf = (certificate: ObservedCertificate): readonly ObservedCA[] =>
+export const trustedCAs = (certificate: ObservedCertificate): readonly ObservedCA[] =>
   (inUseOf(certificate) ?? (certificate.secret.known ? certificate.secret.value : undefined))?.authorities ?? [];
 
-type Ending = { readonly secretName: string; readonly notBefore: Instant; readonly notAfter: Instant };
+type Validity = { readonly secretName: string; readonly notBefore: Instant; readonly notAfter: Instant };
 
 /** The certificate that expires first. */
-export const firstToEnd = (certificates: readonly ObservedCertificate[] | undefined): Ending | undefined =>
+export const firstToExpire = (certificates: readonly ObservedCertificate[] | undefined): Validity | undefined =>
   (certificates ?? [])
     .flatMap((certificate) => {
       const { secretName, secret } = certificate;
@@ -257,16 +257,16 @@ export const firstToEnd = (certificates: readonly ObservedCertificate[] | undefi
     .toSorted((a, b) => a.notAfter - b.notAfter || (a.secretName < b.secretName ? -1 : 1))[0];
 
 /** The warning for the certificate that expires first, or undefined while there is still time to renew it. */
-export const endingSoon = (
+export const expiryWarning = (
   certificates: readonly ObservedCertificate[] | undefined,
   now: Instant,
 ): { readonly reason: Reason; readonly message: string } | undefined => {
-  const first = firstToEnd(certificates);
-  return first === undefined || now < expiringFrom(first)
+  const first = firstToExpire(certificates);
+  return first === undefined || now < expiryWarningTime(first)
     ? undefined
     : {
         reason: 'CertificateExpiring',
-        message: `Secret ${first.secretName}: tls.crt expires at ${day(first.notAfter)} and has not been renewed`,
+        message: `Secret ${first.secretName}: tls.crt expires at ${formatTime(first.notAfter)} and has not been renewed`,
       };
 };
 
@@ -281,8 +281,8 @@ export type Trust = {
 };
 
 /** Joins CAs into one PEM bundle, deduplicated and sorted by fingerprint so that equal sets give identical bundles. */
-export const trustBundle = (authorities: readonly ObservedCA[]): string =>
-  [...new Map(authorities.map((authority) => [authority.fingerprint, authority])).values()]
+export const trustBundle = (cas: readonly ObservedCA[]): string =>
+  [...new Map(cas.map((ca) => [ca.fingerprint, ca])).values()]
     .toSorted((a, b) => (a.fingerprint < b.fingerprint ? -1 : 1))
     .map(({ pem }) => pem)
     .join('');
@@ -292,12 +292,12 @@ export const trustBundle = (authorities: readonly ObservedCA[]): string =>
  * only the first match. After a rotation to a new CA with the same subject, the controller would otherwise reject
  * members whose certificate was issued by the second one.
  */
-export const withoutNamesakes = (authorities: readonly ObservedCA[]): readonly (readonly ObservedCA[])[] => {
+export const partitionBySubject = (cas: readonly ObservedCA[]): readonly (readonly ObservedCA[])[] => {
   const lists: ObservedCA[][] = [];
-  for (const authority of authorities) {
-    const list = lists.find((one) => !one.some(({ subject }) => subject === authority.subject));
-    if (list === undefined) lists.push([authority]);
-    else list.push(authority);
+  for (const ca of cas) {
+    const list = lists.find((one) => !one.some(({ subject }) => subject === ca.subject));
+    if (list === undefined) lists.push([ca]);
+    else list.push(ca);
   }
   return lists;
 };
@@ -314,7 +314,7 @@ export const expiredInUse = (
     return {
       reason: 'CertificateExpired',
       role,
-      message: `the certificate that ${WORDS[role]} expired at ${day(notAfter)}`,
+      message: `the certificate that ${ROLE_DESCRIPTIONS[role]} expired at ${formatTime(notAfter)}`,
     };
   }
   return undefined;

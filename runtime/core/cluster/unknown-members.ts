@@ -2,18 +2,18 @@
  * Members that etcd lists but that have no EtcdMember. They were left by an earlier incarnation or added to etcd by
  * hand.
  */
-import { hasPeerURL, ordinalOf } from '../../../api/names.ts';
+import { hasPeerURL, parseOrdinal } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
 import type { Observed } from './observed.ts';
-import { oldMembersIn } from './old-members.ts';
+import { listedOldMembers } from './old-members.ts';
 import type { ClusterState } from './state.ts';
 
-export const unknownMembersIn = (s: ClusterState): readonly EtcdMember[] => {
+export const findUnknownMembers = (s: ClusterState): readonly EtcdMember[] => {
   const { observed, slots } = s;
   if (!observed.membership.known) return [];
   const ours = new Set([
     ...slots.flatMap(({ entry }) => (entry.known ? (entry.value?.id ?? []) : [])),
-    ...oldMembersIn(s).map(({ id }) => id),
+    ...listedOldMembers(s).map(({ id }) => id),
   ]);
   return observed.membership.value.members.filter(({ id }) => !ours.has(id));
 };
@@ -36,7 +36,7 @@ export const listedIncarnation = (
 ): ListedIncarnation | undefined => {
   const [url = '', ...more] = peerURLs;
   const [, name = '', member = '', token = ''] = /^https?:\/\/(([^./:]+)-([a-z0-9]{5}))\./.exec(url) ?? [];
-  if (more.length > 0 || ordinalOf(cluster, member) === undefined) return undefined;
+  if (more.length > 0 || parseOrdinal(cluster, member) === undefined) return undefined;
   if (!hasPeerURL(peerURLs, cluster, namespace, name) || (started !== '' && started !== name)) return undefined;
   return { member, token, name };
 };

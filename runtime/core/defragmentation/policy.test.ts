@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
-import { type PolicyObserved, type PolicyRun, planPolicy, zoneIn } from './policy.ts';
+import { type PolicyObserved, type PolicyRun, planPolicy, splitTimeZone } from './policy.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2030, 0, 1, 3);
@@ -89,8 +89,8 @@ describe('an EtcdDefragPolicy', () => {
 });
 
 it('a schedule may have a time zone prefix, as in cozystack/etcd-operator', () => {
-  assert.deepEqual(zoneIn('0 3 * * *'), { schedule: '0 3 * * *', timeZone: undefined });
+  assert.deepEqual(splitTimeZone('0 3 * * *'), { schedule: '0 3 * * *', timeZone: undefined });
   const berlin = { schedule: '0 3 * * *', timeZone: 'Europe/Berlin' };
-  assert.deepEqual(zoneIn('CRON_TZ=Europe/Berlin 0 3 * * *'), berlin);
-  assert.deepEqual(zoneIn('TZ=Europe/Berlin 0 3 * * *'), berlin);
+  assert.deepEqual(splitTimeZone('CRON_TZ=Europe/Berlin 0 3 * * *'), berlin);
+  assert.deepEqual(splitTimeZone('TZ=Europe/Berlin 0 3 * * *'), berlin);
 });

@@ -7,10 +7,10 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicySpec, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { present } from '../../../api/present.ts';
-import { type ConditionValue, conditions } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
-import { isOver } from './waiting.ts';
+import { isFinished } from './waiting.ts';
 
 export type PolicyRun = {
   readonly name: string;
@@ -40,27 +40,29 @@ export type PolicyStep =
 export type PolicyDecision = { readonly step: PolicyStep; readonly status: EtcdDefragPolicyStatus | undefined };
 
 /** The maximum requeue delay. Node.js timers overflow after about 24 days, which a monthly schedule would exceed. */
-const MAX_REST_MS = 3_600_000;
+const MAX_REQUEUE_MS = 3_600_000;
 /** A reconcile never runs at exactly the scheduled time. */
 const MIN_DEADLINE_SECONDS = 10;
 
 /** Splits off a `TZ=` or `CRON_TZ=` prefix, which cozystack/etcd-operator accepts in a schedule. */
-export const zoneIn = (schedule: string): { readonly schedule: string; readonly timeZone: string | undefined } => {
-  const [, timeZone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/.exec(schedule) ?? [];
-  return { schedule: rest ?? schedule, timeZone };
+export const splitTimeZone = (
+  schedule: string,
+): { readonly schedule: string; readonly timeZone: string | undefined } => {
+  const [, timeZone, idle] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/.exec(schedule) ?? [];
+  return { schedule: idle ?? schedule, timeZone };
 };
 
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
-const activityOf = ({ spec, times }: PolicyObserved): ConditionValue => {
+const activeCondition = ({ spec, times }: PolicyObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
   return { status: 'True', reason: 'Scheduled', message: spec.schedule };
 };
 
-const statusOf = (observed: PolicyObserved, handled: Instant | undefined): EtcdDefragPolicyStatus | undefined => {
+const buildStatus = (observed: PolicyObserved, handled: Instant | undefined): EtcdDefragPolicyStatus | undefined => {
   const { now, generation, status, runs } = observed;
-  const activity = activityOf(observed);
+  const activity = activeCondition(observed);
   const lastSuccessfulTime = [
     status.lastSuccessfulTime,
     ...runs.map(({ status: run }) => (run.phase === 'Complete' ? run.completedAt : undefined)),
@@ -73,51 +75,51 @@ const statusOf = (observed: PolicyObserved, handled: Instant | undefined): EtcdD
     ...(handled === undefined ? {} : { lastScheduleTime: time(handled) }),
     ...present({ lastSuccessfulTime }),
     active: runs
-      .filter((run) => !isOver(run.status))
+      .filter((run) => !isFinished(run.status))
       .map(({ name }) => ({ name }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     observedGeneration: generation,
-    conditions: conditions(status.conditions, now, generation, { Active: activity, Ready: activity }),
+    conditions: buildConditions(status.conditions, now, generation, { Active: activity, Ready: activity }),
   };
   return equalJson(next, status) ? undefined : next;
 };
 
 /** The last scheduled time, unless this policy has already handled it. */
-const openTime = ({ times, status, createdAt }: PolicyObserved): Instant | undefined => {
+const dueTime = ({ times, status, createdAt }: PolicyObserved): Instant | undefined => {
   if ('invalid' in times || times.last === undefined) return undefined;
   const handled = status.lastScheduleTime === undefined ? createdAt : Date.parse(status.lastScheduleTime);
   return times.last > handled ? times.last : undefined;
 };
 
-const tooMany = ({ spec, runs }: PolicyObserved): readonly PolicyRun[] =>
+const runsOverHistoryLimit = ({ spec, runs }: PolicyObserved): readonly PolicyRun[] =>
   spec.historyLimit === undefined
     ? []
     : runs
-        .filter(({ status }) => isOver(status))
+        .filter(({ status }) => isFinished(status))
         .toSorted((a, b) => b.createdAt - a.createdAt || (a.name < b.name ? 1 : -1))
         .slice(spec.historyLimit);
 
 export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
   const { now, name, spec, times, runs } = observed;
-  const gone = tooMany(observed);
+  const gone = runsOverHistoryLimit(observed);
   if (gone.length > 0) {
     // Record an EtcdDefrag's success in the status before deleting it.
-    const status = statusOf(observed, undefined);
+    const status = buildStatus(observed, undefined);
     if (status !== undefined) return { step: { do: 'Wait', recheckMs: 0 }, status };
     return { step: { do: 'Forget', runs: gone.map((run) => ({ name: run.name, uid: run.uid })) }, status: undefined };
   }
   const next = 'invalid' in times || times.next === undefined ? undefined : Math.max(100, times.next - now);
-  const rest = (handled?: Instant): PolicyDecision => ({
-    step: { do: 'Wait', recheckMs: next === undefined ? undefined : Math.min(MAX_REST_MS, next) },
-    status: statusOf(observed, handled),
+  const idle = (handled?: Instant): PolicyDecision => ({
+    step: { do: 'Wait', recheckMs: next === undefined ? undefined : Math.min(MAX_REQUEUE_MS, next) },
+    status: buildStatus(observed, handled),
   });
-  const due = openTime(observed);
-  if (due === undefined) return rest();
+  const due = dueTime(observed);
+  if (due === undefined) return idle();
   const run = `${name}-${Math.floor(due / 1_000)}`;
   const deadlineMs = Math.max(MIN_DEADLINE_SECONDS, spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
   // Either the run is skipped, or an earlier reconcile created it but failed to record that.
-  if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return rest(due);
+  if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return idle(due);
   // The completion of the previous run triggers the next reconcile.
-  if (spec.concurrencyPolicy !== 'Allow' && runs.some(({ status }) => !isOver(status))) return rest();
+  if (spec.concurrencyPolicy !== 'Allow' && runs.some(({ status }) => !isFinished(status))) return idle();
   return { step: { do: 'Begin', name: run }, status: undefined };
 };

@@ -1,9 +1,9 @@
 /** Computes the status of an EtcdDefrag from the outcome for each member. */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import { present } from '../../../api/present.ts';
-import { type ConditionValue, conditions } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 
@@ -12,9 +12,9 @@ export type Phase = NonNullable<EtcdDefragStatus['phase']>;
 const time = (now: Instant): string => new Date(now).toISOString();
 
 /** Clamps a size reported by a member, because the API server rejects numbers that are out of range. */
-export const size = (reported: bigint): number => Math.min(Number(reported), Number.MAX_SAFE_INTEGER);
+export const clampSize = (reported: bigint): number => Math.min(Number(reported), Number.MAX_SAFE_INTEGER);
 
-export const isAtWork = ({ outcome, reason }: EtcdDefragMember): boolean =>
+export const isInProgress = ({ outcome, reason }: EtcdDefragMember): boolean =>
   outcome === 'Pending' && reason === 'InProgress';
 
 /** The current status with the given phase and Ready condition. */
@@ -27,7 +27,7 @@ export const statusWith = (
   ...status,
   phase,
   observedGeneration: generation,
-  conditions: conditions(status.conditions, now, generation, { Ready: ready }),
+  conditions: buildConditions(status.conditions, now, generation, { Ready: ready }),
 });
 
 const summary = (members: readonly EtcdDefragMember[]): string => {
@@ -35,12 +35,12 @@ const summary = (members: readonly EtcdDefragMember[]): string => {
   if (done.length === 0) return 'no member was defragmented: see status.members for the reasons';
   const freed = done.reduce((sum, { reclaimedBytes = 0 }) => sum + reclaimedBytes, 0);
   const others = done.length === members.length ? '' : '; see status.members for the others';
-  return `${done.length} of ${members.length} members were defragmented, which freed ${bytes(BigInt(freed))}${others}`;
+  return `${done.length} of ${members.length} members were defragmented, which freed ${formatBytes(BigInt(freed))}${others}`;
 };
 
 const ready = (members: readonly EtcdDefragMember[]): ConditionValue => {
   const done = members.filter(({ outcome }) => outcome !== 'Pending').length;
-  const at = members.find(isAtWork)?.name;
+  const at = members.find(isInProgress)?.name;
   return done === members.length
     ? { status: 'True', reason: 'DefragComplete', message: summary(members) }
     : {
@@ -56,12 +56,12 @@ export const progress = (
   now: Instant,
   members: readonly EtcdDefragMember[],
 ): EtcdDefragStatus => {
-  const said = ready(members);
-  const isOver = said.status === 'True';
+  const condition = ready(members);
+  const isFinished = condition.status === 'True';
   return {
-    ...statusWith(defrag, now, isOver ? 'Complete' : 'Running', said),
+    ...statusWith(defrag, now, isFinished ? 'Complete' : 'Running', condition),
     startedAt: defrag.status.startedAt ?? time(now),
-    ...(isOver ? { completedAt: time(now) } : {}),
+    ...(isFinished ? { completedAt: time(now) } : {}),
     defragmented: members.filter(({ outcome }) => outcome === 'Defragmented').length,
     members: [...members],
   };
@@ -71,7 +71,7 @@ export const skipped = (member: EtcdDefragMember, now: Instant, reason: string, 
   ...member,
   outcome: 'Skipped',
   reason,
-  ...present({ dbSizeBefore: before === undefined ? undefined : size(before) }),
+  ...present({ dbSizeBefore: before === undefined ? undefined : clampSize(before) }),
   finishedAt: time(now),
 });
 
@@ -85,7 +85,7 @@ export const defragmented = (
   outcome: 'Defragmented',
   ...(after === undefined
     ? {}
-    : { dbSizeAfter: size(after), reclaimedBytes: Math.max(0, (member.dbSizeBefore ?? 0) - size(after)) }),
+    : { dbSizeAfter: clampSize(after), reclaimedBytes: Math.max(0, (member.dbSizeBefore ?? 0) - clampSize(after)) }),
   finishedAt: time(now),
 });
 
@@ -99,7 +99,7 @@ export const failed = (defrag: ObservedDefrag, now: Instant, reason: string, mes
   members: (defrag.status.members ?? []).map((member) =>
     member.outcome !== 'Pending'
       ? member
-      : isAtWork(member)
+      : isInProgress(member)
         ? { ...member, outcome: 'Failed', reason, finishedAt: time(now) }
         : skipped(member, now, 'RunFailed'),
   ),

@@ -18,7 +18,7 @@ it('a defragmentation waits while a restore prepares data that will replace thes
       'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1',
     ].join('\n'),
   );
-  const stepFor = (of: Observed): Step | undefined => defragment.answer(classify(of) as Listed);
+  const stepFor = (of: Observed): Step | undefined => defragment.evaluate(classify(of) as Listed);
   assert.equal(stepFor(observed)?.do, 'RecordDefrag');
   const { quorum } = observed;
   assert.ok(quorum);

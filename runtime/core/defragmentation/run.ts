@@ -3,17 +3,17 @@
  * run survives a controller restart.
  */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
-import { alarmsIn } from '../cluster/alarms.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isLeader, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { type Measured, measured } from '../repair/space.ts';
-import { defragmented, isAtWork, progress, size, skipped } from './progress.ts';
-import { isWorthIt } from './threshold.ts';
-import { goesFirst } from './waiting.ts';
+import { type Measured, measureVoters } from '../repair/space.ts';
+import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
+import { exceedsThreshold } from './threshold.ts';
+import { blockingOperation } from './waiting.ts';
 
 /** The EtcdDefrag to execute: the running one, or else the oldest. */
 export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag | undefined =>
@@ -24,7 +24,7 @@ export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag |
       (a.name < b.name ? -1 : 1),
   )[0];
 
-const beginning = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMember[] =>
+const initialMembers = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMember[] =>
   all.map(({ slot }) => ({
     name: slot.member.name,
     role: isLeader(s, slot) ? 'leader' : 'follower',
@@ -32,12 +32,12 @@ const beginning = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMemb
   }));
 
 /** Skips members below the threshold up to the next one to defragment, and records all of that in one write. */
-const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
+const selectNextMember = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
   const { now } = s.observed;
-  const members = new Map((defrag.status.members ?? beginning(s, all)).map((one) => [one.name, one]));
-  const isHere = (name: string): boolean => all.some(({ slot }) => slot.member.name === name);
+  const members = new Map((defrag.status.members ?? initialMembers(s, all)).map((one) => [one.name, one]));
+  const exists = (name: string): boolean => all.some(({ slot }) => slot.member.name === name);
   for (const member of members.values()) {
-    if (member.outcome === 'Pending' && !isHere(member.name)) {
+    if (member.outcome === 'Pending' && !exists(member.name)) {
       members.set(member.name, skipped(member, now, 'MemberGone'));
     }
   }
@@ -45,8 +45,8 @@ const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): St
   for (const { slot, space } of all) {
     const member = members.get(slot.member.name);
     if (member?.outcome !== 'Pending') continue;
-    if (isWorthIt(defrag.rule, space)) {
-      members.set(member.name, { ...member, reason: 'InProgress', dbSizeBefore: size(space.size) });
+    if (exceedsThreshold(defrag.rule, space)) {
+      members.set(member.name, { ...member, reason: 'InProgress', dbSizeBefore: clampSize(space.size) });
       break;
     }
     members.set(member.name, skipped(member, now, 'BelowThreshold', space.size));
@@ -54,7 +54,7 @@ const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): St
   return { do: 'RecordDefrag', defrag, status: progress(defrag, now, [...members.values()]) };
 };
 
-const work = (
+const defragmentMember = (
   s: Listed,
   defrag: ObservedDefrag,
   member: EtcdDefragMember,
@@ -74,7 +74,7 @@ const work = (
   if (target === undefined) return record(skipped(member, now, 'MemberGone'));
   const { slot, space } = target;
   // Only defragmentation shrinks the database file, so the controller must have crashed before recording it.
-  if (size(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
+  if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   if (slot.pod === undefined || slot.memberID === undefined) return undefined;
   const successor = all.find((other) => other.slot !== slot)?.slot.memberID;
   if (isLeader(s, slot) && successor !== undefined) {
@@ -91,22 +91,22 @@ const work = (
     target: member.name,
     pod: named(slot.pod),
     inUse: space.inUse,
-    why: `requested by EtcdDefrag ${defrag.name}, and ${bytes(space.size - space.inUse)} of its ${bytes(space.size)} database file are free`,
+    why: `requested by EtcdDefrag ${defrag.name}, and ${formatBytes(space.size - space.inUse)} of its ${formatBytes(space.size)} database file are free`,
   };
 };
 
 const hasToWait = (s: Listed): boolean =>
-  goesFirst(s.quorum.status, s.observed.snapshotting) !== undefined ||
+  blockingOperation(s.quorum.status, s.observed.snapshotting) !== undefined ||
   // The members' data differs, and the corrupt member will be replaced.
-  alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+  activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const defrag = nextDefrag(s.observed.defrags ?? []);
     if (defrag === undefined || hasToWait(s)) return undefined;
-    const all = measured(s);
+    const all = measureVoters(s);
     if (all === undefined) return undefined;
-    const atWork = defrag.status.members?.find(isAtWork);
-    return atWork === undefined ? choose(s, defrag, all) : work(s, defrag, atWork, all);
+    const current = defrag.status.members?.find(isInProgress);
+    return current === undefined ? selectNextMember(s, defrag, all) : defragmentMember(s, defrag, current, all);
   },
 };

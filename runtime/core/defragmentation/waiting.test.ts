@@ -3,12 +3,12 @@ import { describe, it } from 'node:test';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
-import { type DefragSeen, dueAt, MAX_RUN_MS, waitingStatus } from './waiting.ts';
+import { type DefragObserved, dueAt, MAX_RUN_MS, waitingStatus } from './waiting.ts';
 
 const START = Date.UTC(2030, 0, 1);
 const startedAt = new Date(START).toISOString();
 
-const observed = (status: EtcdDefragStatus, of: Partial<DefragSeen> = {}): DefragSeen => ({
+const observed = (status: EtcdDefragStatus, of: Partial<DefragObserved> = {}): DefragObserved => ({
   now: START,
   defrag: { name: 'now', uid: 'd1', resourceVersion: '1', generation: 1, createdAt: START, rule: undefined, status },
   quorum: quorum(),
@@ -17,34 +17,35 @@ const observed = (status: EtcdDefragStatus, of: Partial<DefragSeen> = {}): Defra
   ...of,
 });
 
-const said = (status: EtcdDefragStatus | undefined): string => {
+const summary = (status: EtcdDefragStatus | undefined): string => {
   const { reason, message } = status?.conditions?.[0] ?? {};
   return `${status?.phase} ${reason}: ${message}`;
 };
 
-const quorum = (status: EtcdQuorumStatus = {}, replicas = 3): DefragSeen['quorum'] => ({
+const quorum = (status: EtcdQuorumStatus = {}, replicas = 3): DefragObserved['quorum'] => ({
   spec: { replicas, version: '3.6.16', medium: '' },
   status,
 });
 
 describe('a pending EtcdDefrag', () => {
   it('reports what it is waiting for, and is not rewritten while that is unchanged', () => {
-    const cases: [Partial<DefragSeen>, RegExp][] = [
+    const cases: [Partial<DefragObserved>, RegExp][] = [
       [{ quorum: undefined }, /^Pending ClusterNotFound: /],
       [{ quorum: quorum({}, 0) }, /^Pending ClusterPaused: /],
       [{ first: 'older' }, /^Pending DefragWaiting: EtcdDefrag older has to finish first$/],
       [{ snapshotting: 'nightly' }, /^Pending DefragWaiting: EtcdSnapshot nightly has to finish first$/],
       [{}, /^Pending DefragWaiting: it will start when all members are serving/],
     ];
-    for (const [of, words] of cases) {
+    for (const [of, pattern] of cases) {
       const status = waitingStatus(observed({}, of));
-      assert.match(said(status), words);
+      assert.match(summary(status), pattern);
       assert.equal(waitingStatus(observed(status ?? {}, of)), undefined);
     }
   });
 
   it('names the cluster operation that has to finish first', () => {
-    const during = (status: EtcdQuorumStatus): string => said(waitingStatus(observed({}, { quorum: quorum(status) })));
+    const during = (status: EtcdQuorumStatus): string =>
+      summary(waitingStatus(observed({}, { quorum: quorum(status) })));
     const operation = { id: 'op', kind: 'AddMember', target: 'demo-3', step: 'begun', since: startedAt };
     assert.match(during({ operation }), /AddMember of demo-3 has to finish first/);
     assert.match(during({ restoring: restoring() }), /EtcdRestore back has to finish first/);
@@ -68,7 +69,7 @@ describe('a running EtcdDefrag', () => {
     assert.equal(waitingStatus(observed(running, { now: START + MAX_RUN_MS - 1 })), undefined);
     const status = waitingStatus(observed(running, { now: START + MAX_RUN_MS }));
     assert.match(
-      said(status),
+      summary(status),
       /^Failed DefragFailed: .* within 2 hours because it waited for demo-2\. .*another EtcdDefrag$/,
     );
     assert.deepEqual(

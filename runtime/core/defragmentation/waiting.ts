@@ -4,7 +4,7 @@ import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/et
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
-import { failed, isAtWork, statusWith } from './progress.ts';
+import { failed, isInProgress, statusWith } from './progress.ts';
 
 /**
  * Nine members at the maximum defragmentation time take 90 minutes. Without a limit, a stuck run would block all later
@@ -12,7 +12,7 @@ import { failed, isAtWork, statusWith } from './progress.ts';
  */
 export const MAX_RUN_MS = 7_200_000;
 
-export type DefragSeen = {
+export type DefragObserved = {
   readonly now: Instant;
   readonly defrag: ObservedDefrag;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
@@ -22,11 +22,11 @@ export type DefragSeen = {
   readonly snapshotting: string | undefined;
 };
 
-export const isOver = ({ phase }: Pick<EtcdDefragStatus, 'phase'>): boolean =>
+export const isFinished = ({ phase }: Pick<EtcdDefragStatus, 'phase'>): boolean =>
   phase === 'Complete' || phase === 'Failed';
 
 /** What has to finish before a defragmentation can continue. */
-export const goesFirst = (
+export const blockingOperation = (
   { operation, restoring }: Pick<EtcdQuorumStatus, 'operation' | 'restoring'>,
   snapshotting: string | undefined,
 ): string | undefined => {
@@ -37,7 +37,7 @@ export const goesFirst = (
   return restoring === undefined ? undefined : `EtcdRestore ${restoring.restore}`;
 };
 
-const hindrance = ({ quorum, first, snapshotting }: DefragSeen): { reason: Reason; message: string } => {
+const findBlocker = ({ quorum, first, snapshotting }: DefragObserved): { reason: Reason; message: string } => {
   const waits = (message: string): { reason: Reason; message: string } => ({ reason: 'DefragWaiting', message });
   if (quorum === undefined)
     return { reason: 'ClusterNotFound', message: 'the EtcdCluster does not exist in this namespace' };
@@ -48,7 +48,7 @@ const hindrance = ({ quorum, first, snapshotting }: DefragSeen): { reason: Reaso
       message: 'the cluster is paused: increase replicas to start the defragmentation',
     };
   }
-  const other = first === undefined ? goesFirst(status, snapshotting) : `EtcdDefrag ${first}`;
+  const other = first === undefined ? blockingOperation(status, snapshotting) : `EtcdDefrag ${first}`;
   return waits(
     other === undefined
       ? 'it will start when all members are serving and no other change is in progress: see the EtcdCluster'
@@ -56,8 +56,8 @@ const hindrance = ({ quorum, first, snapshotting }: DefragSeen): { reason: Reaso
   );
 };
 
-const tooLong = ({ now, defrag }: DefragSeen): EtcdDefragStatus => {
-  const at = defrag.status.members?.find(isAtWork)?.name;
+const timedOutStatus = ({ now, defrag }: DefragObserved): EtcdDefragStatus => {
+  const at = defrag.status.members?.find(isInProgress)?.name;
   const where = at === undefined ? 'a member or another change kept it waiting' : `it waited for ${at}`;
   return failed(
     defrag,
@@ -71,12 +71,12 @@ const tooLong = ({ now, defrag }: DefragSeen): EtcdDefragStatus => {
  * The status to write, or undefined if no write is needed. While the run is in progress, the planner's rule writes the
  * status.
  */
-export const waitingStatus = (observed: DefragSeen): EtcdDefragStatus | undefined => {
+export const waitingStatus = (observed: DefragObserved): EtcdDefragStatus | undefined => {
   const { now, defrag } = observed;
   const { status } = defrag;
-  if (isOver(status)) return undefined;
-  if (status.phase === 'Running') return endsAt(status) > now ? undefined : tooLong(observed);
-  const { reason, message } = hindrance(observed);
+  if (isFinished(status)) return undefined;
+  if (status.phase === 'Running') return endsAt(status) > now ? undefined : timedOutStatus(observed);
+  const { reason, message } = findBlocker(observed);
   const old = status.conditions?.find(({ type }) => type === 'Ready');
   if (status.phase === 'Pending' && old?.reason === reason && old.message === message) return undefined;
   return statusWith(defrag, now, 'Pending', { status: 'False', reason, message });
@@ -88,7 +88,7 @@ const endsAt = ({ startedAt }: EtcdDefragStatus): Instant =>
 /** When to requeue the EtcdDefrag if nothing changes: at its deadline, or when its TTL expires. */
 export const dueAt = (status: EtcdDefragStatus, ttlSeconds: number | undefined): Instant | undefined => {
   if (status.phase === 'Running') return endsAt(status);
-  return isOver(status) && status.completedAt !== undefined && ttlSeconds !== undefined
+  return isFinished(status) && status.completedAt !== undefined && ttlSeconds !== undefined
     ? Date.parse(status.completedAt) + ttlSeconds * 1_000
     : undefined;
 };

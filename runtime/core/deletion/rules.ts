@@ -1,8 +1,8 @@
 /** Deletes clusters and members, and keeps the Pods and volumes that must outlive them. */
 
-import { ageMs } from '../../../api/age.ts';
+import { parseAgeMs } from '../../../api/age.ts';
 import { LABELS } from '../../../api/names.ts';
-import type { RetainedMember } from '../../../api/retained-notes.ts';
+import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
@@ -14,18 +14,18 @@ import { isAbandoned } from '../repair/lost-nodes.ts';
  * A member's Pods and volumes that are terminating on an unavailable node, which the finalizer does not wait for. A
  * volume is included only if its Pod is, because a running Pod can still write to it.
  */
-const abandoned = (s: ClusterState, { pods, volumes }: ObservedMember): readonly ObjectName[] => {
+const abandonedObjects = (s: ClusterState, { pods, volumes }: ObservedMember): readonly ObjectName[] => {
   const lost = pods.filter((pod) => isAbandoned(s, pod));
   return [...lost, ...volumes.filter(({ deleting, name }) => deleting && lost.some((pod) => pod.name === name))];
 };
 
-const isOver = (s: ClusterState, { member, lostVolumes, prepared }: Slot): boolean =>
-  abandoned(s, member).length === member.pods.length + member.volumes.length &&
+const isCleanedUp = (s: ClusterState, { member, lostVolumes, prepared }: Slot): boolean =>
+  abandonedObjects(s, member).length === member.pods.length + member.volumes.length &&
   lostVolumes.length + prepared.pods.length + prepared.volumes.length === 0;
 
 const released = (s: ClusterState, member: ObservedMember): ObjectName & { readonly behind: readonly string[] } => ({
   ...named(member),
-  behind: abandoned(s, member).map(({ uid }) => uid),
+  behind: abandonedObjects(s, member).map(({ uid }) => uid),
 });
 
 /** Includes the volumes of a former cluster, which are otherwise kept until the current one has all its members. */
@@ -40,7 +40,7 @@ const podsOf = ({ member, prepared }: Slot) => [...member.pods, ...prepared.pods
  * During a recovery or restore, the slot has a new volume without these annotations, and the older one has the only
  * copy of the data.
  */
-const memberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): RetainedMember | undefined => {
+const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): RetainedMember | undefined => {
   const { clusterID, memberID, uid } = volume;
   const { version, tls } = slot.member.spec;
   const isReplaced = slot.volume !== undefined && slot.volume.uid !== uid && slot.volume.clusterID === clusterID;
@@ -52,14 +52,14 @@ const memberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): Retained
 /** How the volume outlives the cluster. Undefined if it is deleted with it. */
 const retentionOf = (s: ClusterState, slot: Slot, volume: ObservedVolume): Retention | undefined => {
   const { retention, retainFor } = slot.member.spec.storage;
-  const of = memberOn(s, slot, volume);
+  const of = retainedMemberOn(s, slot, volume);
   if (retention === 'Retain') return { until: undefined, of };
-  const stayMs = ageMs(retainFor) ?? 0;
+  const retainMs = parseAgeMs(retainFor) ?? 0;
   const { namespaceTerminating } = s.observed;
   // Kubernetes deletes the volumes of a terminating namespace regardless.
-  if (stayMs === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
+  if (retainMs === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
   // A volume of a former cluster may hold the only copy of some data. Other volumes without a member hold none.
-  return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.observed.now + stayMs, of } : undefined;
+  return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.observed.now + retainMs, of } : undefined;
 };
 
 const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step => {
@@ -78,7 +78,9 @@ const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step =>
           .filter((volume) => !volume.deleting)
           .map((volume) => ({ ...named(volume), retain: retentionOf(s, slot, volume) })),
       ),
-    release: slots.filter((slot) => slot.member.finalized && isOver(s, slot)).map(({ member }) => released(s, member)),
+    release: slots
+      .filter((slot) => slot.member.finalized && isCleanedUp(s, slot))
+      .map(({ member }) => released(s, member)),
     // If another operator's Pods have this cluster's label, its PodDisruptionBudget has the same name as ours and still
     // protects them.
     budget:
@@ -108,7 +110,7 @@ const wasOrphaned = (s: ClusterState): boolean =>
     ({ deleting, controllerUID }) => !deleting && controllerUID === undefined,
   );
 
-const letGo = (slots: readonly Slot[]): Step => {
+const releaseMembers = (slots: readonly Slot[]): Step => {
   const members = slots.filter(({ member }) => member.finalized).map(({ member }) => named(member));
   const why =
     'the EtcdCluster was deleted with --cascade=orphan: Pods and volumes are kept, and are adopted if the same EtcdCluster is applied again';
@@ -122,7 +124,7 @@ const letGo = (slots: readonly Slot[]): Step => {
  * member was created for, not its current owner.
  */
 export const deleteCluster: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
     const marked = s.slots.filter(({ member }) => member.deleting);
     if (namespaceTerminating.known && namespaceTerminating.value) {
@@ -162,17 +164,17 @@ export const deleteCluster: Rule = {
         pod?.deleting === false &&
         pod.controllerUID === undefined,
     );
-    if (collected.length > 0) return letGo(collected);
+    if (collected.length > 0) return releaseMembers(collected);
     const stays = ({ member }: Slot): boolean =>
       !member.deleting && (member.controllerUID === undefined || member.controllerUID === owner);
     if (!(now.exists && now.deleting) && s.occupied.some(stays)) return undefined;
     if (!now.exists || now.deleting) {
-      return wasOrphaned(s) ? letGo(marked) : teardown(s, marked, 'the EtcdCluster was deleted');
+      return wasOrphaned(s) ? releaseMembers(marked) : teardown(s, marked, 'the EtcdCluster was deleted');
     }
     const old = marked.filter(
       ({ member }) => member.firstClusterUID !== undefined && member.firstClusterUID !== now.uid,
     );
-    if (old.length > 0 && wasOrphaned(s)) return letGo(old);
+    if (old.length > 0 && wasOrphaned(s)) return releaseMembers(old);
     return old.length > 0 ? teardown(s, old, 'they belong to a deleted EtcdCluster of the same name') : undefined;
   },
 };
@@ -183,17 +185,17 @@ export const deleteCluster: Rule = {
  * volumes, which would wait for a new member in its slot.
  */
 export const keepLostVolumes: Rule = {
-  answer: (s) => {
-    const heir = s.slots.find(({ member }) => !member.deleting);
+  evaluate: (s) => {
+    const newOwner = s.slots.find(({ member }) => !member.deleting);
     const volumes = s.slots.flatMap((slot) => (slot.member.deleting ? slot.lostVolumes : []));
-    return heir === undefined || volumes.length === 0
+    return newOwner === undefined || volumes.length === 0
       ? undefined
       : {
           do: 'WriteMetadata',
           pods: [],
           volumes: volumes.map((volume) => ({
             ...named(volume),
-            labels: { [LABELS.member]: heir.member.name },
+            labels: { [LABELS.member]: newOwner.member.name },
             annotations: {},
           })),
         };
@@ -202,12 +204,12 @@ export const keepLostVolumes: Rule = {
 
 /** Removes the finalizer of a deleted EtcdMember once etcd no longer lists it and its Pods and volumes are gone. */
 export const dropFinalizer: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const gone = s.slots.filter(
       (slot) =>
         slot.member.deleting &&
         slot.member.finalized &&
-        isOver(s, slot) &&
+        isCleanedUp(s, slot) &&
         (s.clusterID === undefined ||
           // The member resumes from its retained volume, which is waiting for an EtcdMember that is not terminating.
           s.quorum?.status.returning !== undefined ||

@@ -5,8 +5,8 @@
  */
 
 import { LABELS } from '../../../api/names.ts';
-import type { RetainedMember } from '../../../api/retained-notes.ts';
-import { needsDowngrade, upgradeRefusal } from '../../../api/upgrade-path.ts';
+import type { RetainedMember } from '../../../api/retained-volume.ts';
+import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { type Instant, known } from '../cluster/fact.ts';
 import type { ObservedRetained } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -15,19 +15,20 @@ import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 
 /** Maximum requeue delay while waiting for volumes to expire, since the user may change the expiry time. */
-const MAX_REST_MS = 3_600_000;
+const MAX_EXPIRY_RECHECK_MS = 3_600_000;
 
 type MemberVolume = ObservedRetained & { readonly of: RetainedMember };
 
-const isOfMember = (volume: ObservedRetained): volume is MemberVolume => volume.of !== undefined && !volume.deleting;
+const isMemberVolume = (volume: ObservedRetained): volume is MemberVolume =>
+  volume.of !== undefined && !volume.deleting;
 
 /**
  * The volumes of the most recent cluster, which is the one with the highest revision. Others may belong to a cluster
  * that a recovery or restore replaced. The deletion time does not distinguish them, because all volumes were retained
  * at about the same time.
  */
-const lastDeleted = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
-  const members = volumes.filter(isOfMember);
+const volumesOfLastCluster = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
+  const members = volumes.filter(isMemberVolume);
   const last = members.toSorted(
     (a, b) =>
       Number((b.revision ?? 0n) - (a.revision ?? 0n)) || b.of.deletedAt - a.of.deletedAt || (a.name < b.name ? -1 : 1),
@@ -39,11 +40,11 @@ const lastDeleted = (volumes: readonly ObservedRetained[]): readonly MemberVolum
  * Retained volumes of the current cluster whose members have none. This happens if the EtcdQuorum, and with it
  * `status.returning`, is deleted while the cluster resumes. Ignoring these volumes would report a total data loss.
  */
-const forgotten = ({ clusterID, slots, observed }: ClusterState): readonly MemberVolume[] =>
+const unclaimedVolumes = ({ clusterID, slots, observed }: ClusterState): readonly MemberVolume[] =>
   clusterID === undefined || observed.membership.known || observed.retained?.known !== true
     ? []
     : observed.retained.value
-        .filter(isOfMember)
+        .filter(isMemberVolume)
         .filter(
           ({ of, member: name }) =>
             of.clusterID === clusterID &&
@@ -54,9 +55,9 @@ const forgotten = ({ clusterID, slots, observed }: ClusterState): readonly Membe
 const discardCommand = (cluster: string): string => `kubectl delete pvc -l ${LABELS.retained}=${cluster}`;
 
 /** Why the members could not start on the volume with the current spec. */
-const obstacle = (s: Recorded, { of }: MemberVolume): string | undefined => {
+const resumeBlocker = (s: Recorded, { of }: MemberVolume): string | undefined => {
   const { version, tls } = s.quorum.spec;
-  if (upgradeRefusal(of.version, version) !== undefined || needsDowngrade(of.version, version)) {
+  if (validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version)) {
     return `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`;
   }
   const peerTls = tls?.peer !== undefined;
@@ -78,7 +79,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
     return wait('Returning', 'waiting for the Pods of the deleted cluster to terminate', RETRY_MS);
   }
-  const why = volumes.map((volume) => obstacle(s, volume)).find((one) => one !== undefined);
+  const why = volumes.map((volume) => resumeBlocker(s, volume)).find((one) => one !== undefined);
   if (why !== undefined) {
     return {
       do: 'AskHuman',
@@ -101,8 +102,8 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
  * Reassigns all volumes to the cluster in one step, and only once each has its EtcdMember. If one member started alone,
  * the others could be mistaken for lost.
  */
-const takeBack = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
-  const volumes = retained.filter(isOfMember).filter(({ of }) => of.clusterID === s.clusterID);
+const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
+  const volumes = retained.filter(isMemberVolume).filter(({ of }) => of.clusterID === s.clusterID);
   if (volumes.length === 0 && s.slots.every(({ member }) => member.volumes.length === 0)) {
     return { do: 'ForgetRecord', why: 'the retained volumes that the cluster was resuming from were deleted' };
   }
@@ -120,11 +121,11 @@ const takeBack = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
 };
 
 export const bringBack: Rule<Recorded> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { bootstrap, returning } = s.quorum.status;
     const { retained = known([]) } = s.observed;
     if (returning === undefined) {
-      const volumes = forgotten(s);
+      const volumes = unclaimedVolumes(s);
       if (volumes.length > 0) return beginReturn(s, volumes);
       // An in-memory cluster cannot use the volumes, so it is bootstrapped and they are kept until they expire.
       if (s.clusterID !== undefined || s.quorum.spec.medium === 'Memory') return undefined;
@@ -137,34 +138,36 @@ export const bringBack: Rule<Recorded> = {
         RETRY_MS,
       );
     }
-    return returning === undefined ? beginReturn(s, lastDeleted(retained.value)) : takeBack(s, retained.value);
+    return returning === undefined
+      ? beginReturn(s, volumesOfLastCluster(retained.value))
+      : reassignVolumes(s, retained.value);
   },
 };
 
 /** Whether an EtcdCluster may resume from the volumes. Also true if that is unknown. */
-const mayReturn = (s: ClusterState): boolean => {
+const mayResume = (s: ClusterState): boolean => {
   const { clusterID, quorum, observed } = s;
   if (quorum === undefined) return !observed.etcdCluster.known || observed.etcdCluster.value.exists;
-  return clusterID === undefined || quorum.status.returning !== undefined || forgotten(s).length > 0;
+  return clusterID === undefined || quorum.status.returning !== undefined || unclaimedVolumes(s).length > 0;
 };
 
-const isOver =
+const isExpired =
   (now: Instant) =>
   ({ until, deleting }: ObservedRetained): boolean =>
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { retained, now } = s.observed;
-    if (retained?.known !== true || retained.value.length === 0 || mayReturn(s)) return undefined;
-    const over = retained.value.filter(isOver(now));
-    if (over.length > 0) return { do: 'DeleteExpired', volumes: over.map(named) };
+    if (retained?.known !== true || retained.value.length === 0 || mayResume(s)) return undefined;
+    const expired = retained.value.filter(isExpired(now));
+    if (expired.length > 0) return { do: 'DeleteExpired', volumes: expired.map(named) };
     if (s.quorum !== undefined || s.slots.length > 0) return undefined;
     const next = Math.min(...retained.value.map(({ until }) => until ?? Number.POSITIVE_INFINITY));
     return wait(
       'VolumesRetained',
       'the EtcdCluster was deleted and its volumes are retained',
-      Math.max(RETRY_MS, Math.min(MAX_REST_MS, next - now)),
+      Math.max(RETRY_MS, Math.min(MAX_EXPIRY_RECHECK_MS, next - now)),
     );
   },
   canWait: ({ quorum }) => quorum !== undefined,

@@ -3,7 +3,7 @@ import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isHealthyVoter } from '../cluster/state.ts';
 import { allPods, forSteps, type Invariant } from './invariant.ts';
 
-const passwordLost = (s: ClusterState): string | undefined => {
+const checkPasswordStored = (s: ClusterState): string | undefined => {
   const { password, kept, accepted } = s.observed.auth ?? {};
   if (password?.known !== true) return 'the Secret has no password';
   if (password.tooLong !== undefined) return 'the password is too long for etcd';
@@ -11,9 +11,9 @@ const passwordLost = (s: ClusterState): string | undefined => {
   return accepted === 'none' ? "etcd accepts neither a password nor the operator's certificate" : undefined;
 };
 
-export const passwordsKept: Invariant = {
+export const passwordStoredFirst: Invariant = {
   name: 'a password is set only after the operator has stored it, and required only if every member is healthy and uses TLS',
-  broken: forSteps({
+  check: forSteps({
     RecordAuth: (s, step) => {
       const { enabled } = s.observed.auth ?? {};
       return enabled?.known === true && enabled.value === step.enabled ? undefined : 'etcd does not report this state';
@@ -24,9 +24,9 @@ export const passwordsKept: Invariant = {
         ? undefined
         : `the operator has not authenticated with the password in the Secret (login: ${accepted})`;
     },
-    ChangePassword: passwordLost,
+    ChangePassword: checkPasswordStored,
     EnableAuth: (s) => {
-      const lost = passwordLost(s);
+      const lost = checkPasswordStored(s);
       if (lost !== undefined) return lost;
       if (s.quorum?.spec.tls?.client === undefined) return 'clients would send passwords in plaintext';
       const unhealthy = s.occupied.find((slot) => !isHealthyVoter(slot));
@@ -39,19 +39,19 @@ export const passwordsKept: Invariant = {
 const connectingPods = (s: ClusterState): readonly ObservedPod[] =>
   allPods(s).filter(({ phase, seed }) => seed === undefined && (phase === 'Running' || phase === 'Pending'));
 
-export const shownToFriends: Invariant = {
+export const certificatesTrusted: Invariant = {
   name: 'no member is presented with a certificate that it does not trust, and a CA stays trusted while a member presents a certificate from it',
-  broken: forSteps({
+  check: forSteps({
     BringUp: (s, { places }) => {
       const needed = (s.observed.certificates ?? []).flatMap(({ role, inUse }) =>
         role === 'peer' && inUse.known ? (inUse.value?.secret.authorities ?? []) : [],
       );
-      const place = places.find(
+      const placement = places.find(
         ({ trust }) => trust?.peer !== undefined && needed.some(({ pem }) => trust.peer?.includes(pem) !== true),
       );
-      return place === undefined
+      return placement === undefined
         ? undefined
-        : `${place.member.name} would not trust every certificate that its peers may present`;
+        : `${placement.member.name} would not trust every certificate that its peers may present`;
     },
     UseCertificate: (s, { role, what, from, fingerprint, authorities }) => {
       const observed = s.observed.certificates?.find((one) => one.role === role);
@@ -61,8 +61,8 @@ export const shownToFriends: Invariant = {
       const isKept =
         inUse?.leaf?.fingerprint === fingerprint &&
         (what === 'widen' || (observed?.inUse.known === true && observed.inUse.value?.name === from));
-      const shows = isKept ? inUse : [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
-      const anchor = shows?.authorities.find((one) => one.fingerprint === shows.leaf?.trustedBy);
+      const presented = isKept ? inUse : [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
+      const anchor = presented?.authorities.find((one) => one.fingerprint === presented.leaf?.trustedBy);
       if (anchor === undefined) return `no known CA has signed the certificate ${fingerprint.slice(0, 16)}`;
       if (!authorities.includes(anchor.pem)) return `${anchor.subject} would not be trusted`;
       if (role !== 'server' && !isKept) {
@@ -77,10 +77,10 @@ export const shownToFriends: Invariant = {
         ({ pem, rejected }) => rejected !== undefined && !authorities.includes(pem),
       );
       const unconfirmed = connectingPods(s).find(
-        ({ shows: seenThere, config, container }) =>
+        ({ shows: presentedByPod, config, container }) =>
           (stopsMembers !== true || container.state === 'running') &&
           config?.includes(role === 'peer' ? 'peer-transport-security' : 'client-transport-security') === true &&
-          (seenThere?.[role]?.known !== true || seenThere[role].value !== fingerprint),
+          (presentedByPod?.[role]?.known !== true || presentedByPod[role].value !== fingerprint),
       );
       return unconfirmed === undefined
         ? undefined

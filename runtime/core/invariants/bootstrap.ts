@@ -5,9 +5,9 @@ import type { ClusterState } from '../cluster/state.ts';
 import { isLocked } from '../pods/member-config.ts';
 import {
   allPods,
+  belongsTo,
   forSteps,
   type Invariant,
-  isOf,
   recordedName,
   servedBefore,
   stillExist,
@@ -20,9 +20,9 @@ const existedBefore = ({ clusterID }: ClusterState): string | undefined =>
 const podsAndVolumes = (s: ClusterState): readonly (ObservedPod | ObservedVolume)[] =>
   s.slots.flatMap(({ member }) => [...member.pods, ...member.volumes]);
 
-export const bornOnce: Invariant = {
+export const bootstrappedOnce: Invariant = {
   name: 'a cluster that has existed is never bootstrapped again',
-  broken: forSteps({
+  check: forSteps({
     RecordAttempt: (s) => existedBefore(s) ?? stillExist(podsAndVolumes(s)),
     ClearAttempt: (s) => {
       if (s.clusterID !== undefined) return `the cluster exists with cluster ID ${s.clusterID}`;
@@ -30,11 +30,11 @@ export const bornOnce: Invariant = {
       return servedBefore(s);
     },
     BringUp: (s, { places }) => {
-      const remade = places.find(
-        ({ makeVolume, member, incarnation }) =>
-          makeVolume && s.slots.some((slot) => slot.member.claimedPod === incarnationName(member.name, incarnation)),
+      const recreated = places.find(
+        ({ createVolume, member, incarnation }) =>
+          createVolume && s.slots.some((slot) => slot.member.claimedPod === incarnationName(member.name, incarnation)),
       );
-      if (remade !== undefined) return `the volume of ${remade.member.name} may have existed`;
+      if (recreated !== undefined) return `the volume of ${recreated.member.name} may have existed`;
       const joined = places.find(
         ({ config, incarnation, member }) =>
           !isLocked(config) &&
@@ -61,18 +61,19 @@ export const bornOnce: Invariant = {
   }),
 };
 
-const foreignIn = ({ observed: { foreign } }: ClusterState): string | undefined =>
+const checkNoForeignObjects = ({ observed: { foreign } }: ClusterState): string | undefined =>
   foreign[0] === undefined ? undefined : `${foreign[0].kind} ${foreign[0].name} exists`;
 
-export const alone: Invariant = {
+export const noForeignMembers: Invariant = {
   name: 'no cluster is bootstrapped or abandoned while Pods or volumes without an EtcdMember have its label and may hold its data',
-  broken: forSteps({
-    RecordClusterID: (s) => (s.clusterID === undefined && servedBefore(s) === undefined ? foreignIn(s) : undefined),
-    RecordAttempt: foreignIn,
-    BeginRestore: foreignIn,
-    CompleteRestore: foreignIn,
-    BeginRecovery: foreignIn,
-    ForgetRecord: foreignIn,
+  check: forSteps({
+    RecordClusterID: (s) =>
+      s.clusterID === undefined && servedBefore(s) === undefined ? checkNoForeignObjects(s) : undefined,
+    RecordAttempt: checkNoForeignObjects,
+    BeginRestore: checkNoForeignObjects,
+    CompleteRestore: checkNoForeignObjects,
+    BeginRecovery: checkNoForeignObjects,
+    ForgetRecord: checkNoForeignObjects,
   }),
 };
 
@@ -80,26 +81,29 @@ export const alone: Invariant = {
  * Pods and volumes that could interfere with a restore. A Pod that has served clients always counts, even on a lost
  * node.
  */
-const inTheWay = (s: ClusterState): readonly (ObservedPod | ObservedVolume)[] => {
+const conflictingObjects = (s: ClusterState): readonly (ObservedPod | ObservedVolume)[] => {
   const waits = waitsForNode(allPods(s).filter(({ verifiedContainer }) => verifiedContainer === undefined));
-  return [...allPods(s), ...s.slots.flatMap(({ member }) => member.volumes)].filter((thing) => !waits(thing));
+  return [...allPods(s), ...s.slots.flatMap(({ member }) => member.volumes)].filter((object) => !waits(object));
 };
 
 const notRestoring = (s: ClusterState): string | undefined =>
   existedBefore(s) ?? (s.quorum?.status.operation?.kind === 'Restore' ? undefined : 'no restore is recorded');
 
 const notOnlyRestored = (s: ClusterState): string | undefined => {
-  const isOwn = isOf(recordedName(s.quorum?.status.operation));
-  const other = inTheWay(s).find((thing) => !thing.deleting && !isOwn(thing));
+  const isOwn = belongsTo(recordedName(s.quorum?.status.operation));
+  const other = conflictingObjects(s).find((object) => !object.deleting && !isOwn(object));
   return notRestoring(s) ?? (other === undefined ? undefined : `${other.name} also exists`);
 };
 
 export const restoredOnce: Invariant = {
   name: 'a new cluster is restored from a snapshot only if it has never existed and has no other Pods or volumes',
-  broken: forSteps({
+  check: forSteps({
     BeginRestore: (s) => {
       const running = s.quorum?.status.operation;
-      return existedBefore(s) ?? (running === undefined ? stillExist(inTheWay(s)) : `${running.kind} is in progress`);
+      return (
+        existedBefore(s) ??
+        (running === undefined ? stillExist(conflictingObjects(s)) : `${running.kind} is in progress`)
+      );
     },
     SeedFromSnapshot: notOnlyRestored,
     AdvanceRestore: notOnlyRestored,

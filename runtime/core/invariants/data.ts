@@ -3,11 +3,11 @@ import { incarnationName } from '../../../api/names.ts';
 import { type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
-import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
+import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
-export const provenBeforeServing: Invariant = {
+export const verifiedBeforeServing: Invariant = {
   name: 'a member votes and serves only after its configuration is locked and its identity is verified for this container start',
-  broken: forSteps({
+  check: forSteps({
     Promote: (s, { target, memberID }) => {
       const slot = s.occupied.find(({ member }) => member.name === target);
       if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not verified`;
@@ -16,7 +16,9 @@ export const provenBeforeServing: Invariant = {
     BringUp: (s, { places }) => {
       const copy = s.slots
         .flatMap(({ member }) => member.volumes)
-        .filter(({ name }) => places.some((place) => name === incarnationName(place.member.name, place.incarnation)))
+        .filter(({ name }) =>
+          places.some((placement) => name === incarnationName(placement.member.name, placement.incarnation)),
+        )
         .find(({ namespace }) => namespace !== undefined && namespace !== s.observed.namespace);
       return copy === undefined ? undefined : `${copy.name} was copied from namespace ${copy.namespace}`;
     },
@@ -65,11 +67,11 @@ const readiness = (alarm: string, slot: Slot | undefined): string | undefined =>
 /**
  * A member does not respond during defragmentation, so all others must be healthy and one of them must be the leader.
  */
-const othersNeeded = (
+const checkDefragmentSafe = (
   s: ClusterState,
   { target, pod }: StepOf<'Defragment' | 'DefragmentAsked'>,
 ): string | undefined => {
-  if (!s.observed.membership.known) return UNLISTED;
+  if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
   const slots = voterSlots(s);
   const slot = slots.find((one) => one?.pod?.uid === pod.uid);
   if (slot === undefined) return `${target} is not a voter`;
@@ -80,15 +82,15 @@ const othersNeeded = (
 
 export const dataBeforeWrites: Invariant = {
   name: 'writes are re-enabled only once every voter is below its quota and has the same data; one member is defragmented at a time',
-  broken: forSteps({
-    Defragment: othersNeeded,
-    DefragmentAsked: othersNeeded,
+  check: forSteps({
+    Defragment: checkDefragmentSafe,
+    DefragmentAsked: checkDefragmentSafe,
     Disarm: (s, { alarms }) => {
-      if (!s.observed.membership.known) return UNLISTED;
+      if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
       for (const { alarm } of alarms) {
-        const answers = voterSlots(s).map((slot) => readiness(alarm, slot));
-        if (answers.includes(undefined)) return `not every voter is confirmed to be able to accept writes (${alarm})`;
-        if (new Set(answers).size > 1) return "the voters' data differs";
+        const values = voterSlots(s).map((slot) => readiness(alarm, slot));
+        if (values.includes(undefined)) return `not every voter is confirmed to be able to accept writes (${alarm})`;
+        if (new Set(values).size > 1) return "the voters' data differs";
       }
       return undefined;
     },
@@ -102,7 +104,7 @@ const minorNumber = (version: string | undefined): number | undefined => {
 
 export const dataReadable: Invariant = {
   name: 'a running member is stopped only if its next etcd version can read its current data',
-  broken: forSteps({
+  check: forSteps({
     DeletePods: (s, { pods }) => {
       for (const { member, pod } of s.occupied) {
         if (pod?.etcd.known !== true || !pods.some(({ uid }) => uid === pod.uid)) continue;

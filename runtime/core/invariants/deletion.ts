@@ -2,7 +2,7 @@
 import { hasPeerURL } from '../../../api/names.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
-import { allPods, forSteps, type Invariant, UNLISTED } from './invariant.ts';
+import { allPods, forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
 type Deleted = { readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] };
 
@@ -20,11 +20,11 @@ const idsOf = (s: ClusterState, { uid, name }: ObjectName, clusterID: string): r
 };
 
 const stillListed = (s: ClusterState, { pods, volumes }: Deleted): string | undefined => {
-  if (!s.observed.membership.known) return UNLISTED;
+  if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
   const { members, clusterId } = s.observed.membership.value;
-  for (const thing of [...pods, ...volumes]) {
-    const { name } = thing;
-    const ids = idsOf(s, thing, clusterId);
+  for (const object of [...pods, ...volumes]) {
+    const { name } = object;
+    const ids = idsOf(s, object, clusterId);
     const entry = members.find(
       (member) =>
         member.name === name ||
@@ -42,7 +42,7 @@ const hasJoined = ({ observed: { membership } }: ClusterState, name: string): bo
 
 export const volumesKept: Invariant = {
   name: 'a volume is deleted only if no member has used it, etcd no longer lists its member, the attempt that created it has failed, or its EtcdCluster is deleted',
-  broken: forSteps({
+  check: forSteps({
     Retire: stillListed,
     DeleteEarly: (s, { volumes }) => {
       const used = volumes.find(({ name }) => allPods(s).some((pod) => pod.name === name) || hasJoined(s, name));
@@ -66,9 +66,9 @@ export const volumesKept: Invariant = {
   }),
 };
 
-export const nothingForgotten: Invariant = {
+export const finalizerRemovedLast: Invariant = {
   name: 'the finalizer of an EtcdMember is removed only once its Pods and volumes are gone or being deleted',
-  broken: forSteps({
+  check: forSteps({
     Teardown: (s, { release }) => {
       const left = s.slots
         .filter(({ member }) => release.some(({ uid }) => uid === member.uid))

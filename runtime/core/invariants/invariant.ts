@@ -1,28 +1,28 @@
 /** The type of an invariant, and helpers that several invariants share. */
-import { incarnationName, seedOf } from '../../../api/names.ts';
+import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 /** Returns why a step would violate the invariant, or undefined if it would not. */
-export type Broken<S extends Step = Step> = (s: ClusterState, step: S) => string | undefined;
+export type InvariantCheck<S extends Step = Step> = (s: ClusterState, step: S) => string | undefined;
 
-export type Invariant = { readonly name: string; readonly broken: Broken };
+export type Invariant = { readonly name: string; readonly check: InvariantCheck };
 
 /** Builds the check of an invariant that applies only to some kinds of step. */
 export const forSteps =
-  (checks: { readonly [K in Step['do']]?: Broken<Extract<Step, { readonly do: K }>> }): Broken =>
+  (checks: { readonly [K in Step['do']]?: InvariantCheck<Extract<Step, { readonly do: K }>> }): InvariantCheck =>
   (s, step) =>
-    (checks[step.do] as Broken | undefined)?.(s, step);
+    (checks[step.do] as InvariantCheck | undefined)?.(s, step);
 
-export const UNLISTED = 'the member list is unknown';
+export const MEMBER_LIST_UNKNOWN = 'the member list is unknown';
 
 type Named = { readonly name: string };
 
 export const allPods = (s: ClusterState): readonly ObservedPod[] => s.slots.flatMap(({ member }) => member.pods);
 
-export const stillExist = (things: readonly Named[]): string | undefined =>
-  things.length === 0 ? undefined : `${things.map(({ name }) => name).join(', ')} still exist`;
+export const stillExist = (objects: readonly Named[]): string | undefined =>
+  objects.length === 0 ? undefined : `${objects.map(({ name }) => name).join(', ')} still exist`;
 
 /** Reports a Pod that clients have been able to reach, if there is one. */
 export const servedBefore = (s: ClusterState): string | undefined => {
@@ -36,10 +36,10 @@ export const recordedName = (
 ): string => incarnationName(record?.target ?? '', record?.incarnation ?? '');
 
 /** Whether an object is the Pod, volume or seed Pod of this incarnation. */
-export const isOf =
+export const belongsTo =
   (incarnation: string) =>
   ({ name }: Named): boolean =>
-    name === incarnation || name === seedOf(incarnation);
+    name === incarnation || name === seedPodNameFor(incarnation);
 
 /**
  * Whether a Pod or volume is terminating and only waiting for an unavailable node. Names are never reused, so it cannot
@@ -47,15 +47,18 @@ export const isOf =
  */
 export const waitsForNode =
   (pods: readonly ObservedPod[]) =>
-  (thing: Named & { readonly deleting: boolean }): boolean =>
-    thing.deleting &&
+  (object: Named & { readonly deleting: boolean }): boolean =>
+    object.deleting &&
     pods.some(
       ({ name, deleting, host }) =>
-        deleting && host !== undefined && host.is !== 'ready' && (name === thing.name || name === seedOf(thing.name)),
+        deleting &&
+        host !== undefined &&
+        host.is !== 'ready' &&
+        (name === object.name || name === seedPodNameFor(object.name)),
     );
 
 /** Steps that remain allowed while a recovery or restore in place replaces the data of a cluster. */
-export const WHILE_EXCHANGING: readonly Step['do'][] = [
+export const ALLOWED_DURING_DATA_REPLACEMENT: readonly Step['do'][] = [
   'Wait',
   'AskHuman',
   'DeleteEarly',

@@ -2,13 +2,13 @@
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { isHealthy, isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
-import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
+import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
-const listedIn = (s: ClusterState): readonly EtcdMember[] =>
+const listedMembers = (s: ClusterState): readonly EtcdMember[] =>
   s.observed.membership.known ? s.observed.membership.value.members : [];
 
 const voterIDs = (s: ClusterState): readonly string[] =>
-  listedIn(s)
+  listedMembers(s)
     .filter(({ isLearner }) => !isLearner)
     .map(({ id }) => id);
 
@@ -16,15 +16,15 @@ const healthyAmong = (s: ClusterState, ids: readonly string[]): number => ids.fi
 
 export const quorumKept: Invariant = {
   name: 'no step removes or stops a healthy voter unless a majority of the resulting voters stays healthy',
-  broken: forSteps({
+  check: forSteps({
     RemoveMember: (s, { memberID }) => {
-      if (!s.observed.membership.known) return UNLISTED;
+      if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
       const voters = voterIDs(s);
       if (!voters.includes(memberID)) return undefined;
-      const staying = voters.filter((id) => id !== memberID);
-      const healthy = healthyAmong(s, staying);
-      return healthy < majority(staying.length) || staying.length === 0
-        ? `${healthy} of ${staying.length} remaining voters are healthy`
+      const remaining = voters.filter((id) => id !== memberID);
+      const healthy = healthyAmong(s, remaining);
+      return healthy < majority(remaining.length) || remaining.length === 0
+        ? `${healthy} of ${remaining.length} remaining voters are healthy`
         : undefined;
     },
     DeletePods: (s, { pods }) => {
@@ -43,20 +43,22 @@ export const quorumKept: Invariant = {
       const voters = voterIDs(s);
       // Otherwise no member of a one- or two-member cluster could ever restart.
       if (healthy === 0 || voters.length <= 2) return undefined;
-      const staying = healthyAmong(s, voters) - healthy;
-      return staying < majority(voters.length) ? `${staying} of ${voters.length} voters would stay healthy` : undefined;
+      const remaining = healthyAmong(s, voters) - healthy;
+      return remaining < majority(voters.length)
+        ? `${remaining} of ${voters.length} voters would stay healthy`
+        : undefined;
     },
   }),
 };
 
 const notRecorded = (s: ClusterState, { target }: { readonly target: string }): string | undefined => {
-  if (!s.observed.membership.known) return UNLISTED;
+  if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
   return s.quorum?.status.operation?.target === target ? undefined : `no operation on ${target} is recorded`;
 };
 
-export const oneChange: Invariant = {
+export const oneChangeAtATime: Invariant = {
   name: 'membership changes happen one at a time, are recorded first, and require a confirmed member list',
-  broken: forSteps({
+  check: forSteps({
     BeginOperation: (s) => {
       const running = s.quorum?.status.operation;
       return running === undefined ? undefined : `${running.kind} of ${running.target} is in progress`;
@@ -65,13 +67,13 @@ export const oneChange: Invariant = {
       if (step.outcome === 'abandoned') return undefined;
       const why = notRecorded(s, step);
       if (why !== undefined) return why;
-      const entry = listedIn(s).find(({ id }) => id === s.quorum?.status.operation?.memberID);
+      const entry = listedMembers(s).find(({ id }) => id === s.quorum?.status.operation?.memberID);
       if (step.outcome !== 'joined' && entry !== undefined) return `etcd still lists ${step.target} as ${entry.id}`;
-      const learner = listedIn(s).find(({ isLearner }) => isLearner);
+      const learner = listedMembers(s).find(({ isLearner }) => isLearner);
       return step.next?.kind === 'AddMember' && learner !== undefined ? `${learner.id} is a learner` : undefined;
     },
     AddLearner: (s, step) => {
-      const learner = listedIn(s).find(({ isLearner }) => isLearner);
+      const learner = listedMembers(s).find(({ isLearner }) => isLearner);
       return notRecorded(s, step) ?? (learner === undefined ? undefined : `${learner.id} is already a learner`);
     },
     Promote: notRecorded,
@@ -81,7 +83,7 @@ export const oneChange: Invariant = {
 
 export const orphansOnly: Invariant = {
   name: 'a member without an EtcdMember is removed only if it does not respond and has no Kubernetes objects',
-  broken: forSteps({
+  check: forSteps({
     RemoveMember: (s, { target, memberID: id }) => {
       if (s.quorum?.status.operation?.kind !== 'RemoveOrphan') return undefined;
       const owner = s.slots.find(({ entry, memberID }) => memberID === id || (entry.known && entry.value?.id === id));

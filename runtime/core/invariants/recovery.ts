@@ -6,23 +6,31 @@ import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isSeedPod } from '../restore/seeding.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
-import { nameIn } from '../store/stores.ts';
+import { locationNameFromFields } from '../store/stores.ts';
 import {
+  ALLOWED_DURING_DATA_REPLACEMENT,
   allPods,
-  type Broken,
+  belongsTo,
   type Invariant,
-  isOf,
+  type InvariantCheck,
   recordedName,
-  WHILE_EXCHANGING,
   waitsForNode,
 } from './invariant.ts';
 
-const OF_RECOVERY: readonly Step['do'][] = ['Fence', 'AdvanceRecovery', 'Seed', 'CompleteRecovery', 'AbandonRecovery'];
+const RECOVERY_STEPS: readonly Step['do'][] = [
+  'Fence',
+  'AdvanceRecovery',
+  'Seed',
+  'CompleteRecovery',
+  'AbandonRecovery',
+];
 /** Steps that delete or release volumes which may hold the data of another cluster. */
-const TAKING: readonly Step['do'][] = ['Retire', 'ClearAttempt', 'AbandonRecovery', 'RetireLost'];
+const VOLUME_REMOVING_STEPS: readonly Step['do'][] = ['Retire', 'ClearAttempt', 'AbandonRecovery', 'RetireLost'];
 
 const consentedSnapshot = (consent: EtcdQuorumRecovery | undefined, { name, uri }: StoredSource): boolean =>
-  name === undefined ? consent?.source !== undefined && nameIn(consent.source) === uri : consent?.snapshot === name;
+  name === undefined
+    ? consent?.source !== undefined && locationNameFromFields(consent.source) === uri
+    : consent?.snapshot === name;
 
 const noConsent = (s: ClusterState, step: Extract<Step, { do: 'BeginRecovery' }>): string | undefined => {
   const consent = s.quorum?.spec.recovery;
@@ -35,8 +43,8 @@ const noConsent = (s: ClusterState, step: Extract<Step, { do: 'BeginRecovery' }>
 };
 
 /** The volumes that the step deletes or releases. */
-const takenVolumes = (s: ClusterState, step: Step): readonly ObservedVolume[] => {
-  if (!('volumes' in step) || !TAKING.includes(step.do)) return [];
+const removedVolumes = (s: ClusterState, step: Step): readonly ObservedVolume[] => {
+  if (!('volumes' in step) || !VOLUME_REMOVING_STEPS.includes(step.do)) return [];
   const taken = new Set(step.volumes.map(({ uid }) => uid));
   return s.slots
     .flatMap(({ member, lostVolumes }) => [...member.volumes, ...lostVolumes])
@@ -46,7 +54,7 @@ const takenVolumes = (s: ClusterState, step: Step): readonly ObservedVolume[] =>
 const stillNeeded = (s: ClusterState, step: Step): string | undefined => {
   if (!s.observed.membership.known || s.occupied.some(({ serving }) => !serving)) return 'not every member is serving';
   if (s.occupied.length < (s.quorum?.spec.replicas ?? 0)) return 'the cluster does not have all its members yet';
-  const own = takenVolumes(s, step).find(({ clusterID }) => clusterID === s.clusterID);
+  const own = removedVolumes(s, step).find(({ clusterID }) => clusterID === s.clusterID);
   return own === undefined ? undefined : `${own.name} belongs to the current cluster`;
 };
 
@@ -55,10 +63,10 @@ const forcesNewCluster = (step: Step): boolean => {
   return written.some(({ config }) => /^force-new-cluster: true/m.test(config));
 };
 
-const duringRecovery: Broken = (s, step) => {
+const duringRecovery: InvariantCheck = (s, step) => {
   const operation = s.quorum?.status.operation;
   const own = recordedName(operation);
-  const isOwn = isOf(own);
+  const isOwn = belongsTo(own);
   const fromStore = operation?.recovery?.location !== undefined;
   // A stored snapshot is fetched and verified before any Pod of the lost cluster is stopped.
   const isUnverified = fromStore && operation.step === 'filling';
@@ -84,12 +92,14 @@ const duringRecovery: Broken = (s, step) => {
         : `${other.name} belongs to the lost cluster, and only the Fence step may stop it`;
     }
     case 'BringUp': {
-      const other = step.places.find((place) => incarnationName(place.member.name, place.incarnation) !== own);
+      const other = step.places.find(
+        (placement) => incarnationName(placement.member.name, placement.incarnation) !== own,
+      );
       if (other !== undefined) return `${other.member.name} would also start, but is not the recovered member`;
       return operation?.step === 'starting' && old === undefined ? undefined : 'the recovered data is not ready yet';
     }
     case 'AbandonRecovery': {
-      const kept = takenVolumes(s, step).find(({ name }) => name !== own);
+      const kept = removedVolumes(s, step).find(({ name }) => name !== own);
       return kept === undefined ? undefined : `${kept.name} was not created by this recovery`;
     }
     default:
@@ -99,19 +109,19 @@ const duringRecovery: Broken = (s, step) => {
 
 export const recoveredWithConsent: Invariant = {
   name: 'a lost cluster is abandoned only with confirmation and after its Pods have terminated, and its volumes are kept until the new one is complete',
-  broken: (s, step) => {
+  check: (s, step) => {
     if (forcesNewCluster(step))
       return 'with force-new-cluster, a member that may serve clients would remove all others';
     if (step.do === 'BeginRecovery') return noConsent(s, step);
     if (step.do === 'RetireLost') return stillNeeded(s, step);
-    const lost = takenVolumes(s, step).find(
+    const lost = removedVolumes(s, step).find(
       ({ clusterID }) => clusterID !== undefined && s.clusterID !== undefined && clusterID !== s.clusterID,
     );
     if (lost !== undefined) return `${lost.name} belongs to cluster ${lost.clusterID}`;
     if (s.quorum?.status.operation?.kind !== 'RecoverQuorum') {
-      return OF_RECOVERY.includes(step.do) ? 'no recovery is recorded' : undefined;
+      return RECOVERY_STEPS.includes(step.do) ? 'no recovery is recorded' : undefined;
     }
-    return [...WHILE_EXCHANGING, ...OF_RECOVERY].includes(step.do)
+    return [...ALLOWED_DURING_DATA_REPLACEMENT, ...RECOVERY_STEPS].includes(step.do)
       ? duringRecovery(s, step)
       : `${step.do} while quorum is being recovered`;
   },

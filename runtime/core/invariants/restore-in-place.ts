@@ -4,18 +4,26 @@ import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { isSeedPod } from '../restore/seeding.ts';
-import { type Broken, type Invariant, isOf, recordedName, WHILE_EXCHANGING, waitsForNode } from './invariant.ts';
+import {
+  ALLOWED_DURING_DATA_REPLACEMENT,
+  belongsTo,
+  type Invariant,
+  type InvariantCheck,
+  recordedName,
+  waitsForNode,
+} from './invariant.ts';
 
-const OF_REPLACING: readonly Step['do'][] = ['StopReplaced', 'NoteReached', 'StartRestored', 'CompleteRestoreInPlace'];
+const CUTOVER_STEPS: readonly Step['do'][] = ['StopReplaced', 'NoteReached', 'StartRestored', 'CompleteRestoreInPlace'];
 
 // Slots omit the objects that a restore prepares, so these helpers read the observed members instead.
 const podsIn = ({ observed }: ClusterState): readonly ObservedPod[] => observed.members.flatMap(({ pods }) => pods);
 const volumesIn = ({ observed }: ClusterState): readonly ObservedVolume[] =>
   observed.members.flatMap(({ volumes }) => volumes);
-const found = (s: ClusterState, volumes: readonly ObjectName[]): readonly ObservedVolume[] =>
+const findVolumes = (s: ClusterState, volumes: readonly ObjectName[]): readonly ObservedVolume[] =>
   volumesIn(s).filter((volume) => volumes.some(({ uid }) => uid === volume.uid));
 
-const isRestored = (s: ClusterState): ReturnType<typeof isOf> => isOf(recordedName(s.quorum?.status.restoring));
+const isRestored = (s: ClusterState): ReturnType<typeof belongsTo> =>
+  belongsTo(recordedName(s.quorum?.status.restoring));
 
 const hasConsent = (s: ClusterState, restore: string | undefined): boolean =>
   s.observed.restores?.some((one) => one.uid === restore && !one.deleting && one.clusterID === s.clusterID) === true;
@@ -30,16 +38,16 @@ const notReadyToCutOver = (s: ClusterState): string | undefined => {
   if (operation !== undefined) return `${operation.kind} is in progress`;
   if (restoring?.verified === undefined || restoring.failed !== undefined) return 'nothing was verified';
   if (restoring.clusterID !== s.clusterID || !hasConsent(s, restoring.restoreUID)) return noConsent(s);
-  const isThere = volumesIn(s).some((volume) => isRestored(s)(volume) && !volume.deleting);
-  return isThere ? undefined : 'there is no restored data';
+  const hasRestoredVolume = volumesIn(s).some((volume) => isRestored(s)(volume) && !volume.deleting);
+  return hasRestoredVolume ? undefined : 'there is no restored data';
 };
 
-const notGivenUp = (s: ClusterState, step: Extract<Step, { do: 'GiveUpRestore' }>): string | undefined => {
+const checkGiveUp = (s: ClusterState, step: Extract<Step, { do: 'GiveUpRestore' }>): string | undefined => {
   const isOwn = isRestored(s);
-  const kept = found(s, step.volumes).find((volume) => !isOwn(volume));
+  const kept = findVolumes(s, step.volumes).find((volume) => !isOwn(volume));
   if (kept !== undefined) return `${kept.name} was not created by this restore`;
   const waits = waitsForNode(podsIn(s));
-  const left = [...podsIn(s), ...volumesIn(s)].find((thing) => isOwn(thing) && !waits(thing));
+  const left = [...podsIn(s), ...volumesIn(s)].find((object) => isOwn(object) && !waits(object));
   return step.done && left !== undefined ? `${left.name} still exists` : undefined;
 };
 
@@ -48,13 +56,13 @@ const notComplete = (
   { clusterID, revision }: Extract<Step, { do: 'CompleteRestoreInPlace' }>,
 ): string | undefined => {
   if (clusterID === s.clusterID) return `it would keep the cluster ID ${s.clusterID}`;
-  const answers = podsIn(s).some(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
-  if (!answers) return `no member responds as cluster ${clusterID}`;
+  const responds = podsIn(s).some(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
+  if (!responds) return `no member responds as cluster ${clusterID}`;
   const higher = volumesIn(s).find((one) => one.clusterID === s.clusterID && (one.revisionFloor ?? 0n) >= revision);
   return higher === undefined ? undefined : `${higher.name} has reached revision ${higher.revisionFloor}`;
 };
 
-const duringReplacement: Broken = (s, step) => {
+const duringReplacement: InvariantCheck = (s, step) => {
   const isOwn = isRestored(s);
   const waits = waitsForNode(podsIn(s));
   const old = podsIn(s).find((pod) => !isOwn(pod) && !(isSeedPod(pod) && waits(pod)));
@@ -70,7 +78,9 @@ const duringReplacement: Broken = (s, step) => {
     }
     case 'BringUp': {
       const own = recordedName(s.quorum?.status.restoring);
-      const other = step.places.find((place) => incarnationName(place.member.name, place.incarnation) !== own);
+      const other = step.places.find(
+        (placement) => incarnationName(placement.member.name, placement.incarnation) !== own,
+      );
       if (other !== undefined) return `${other.member.name} would also start, but is not the restored member`;
       return isStarting ? undefined : 'the replaced members still exist';
     }
@@ -85,7 +95,7 @@ const duringReplacement: Broken = (s, step) => {
 
 export const replacedWithConsent: Invariant = {
   name: 'a restore replaces live data only with confirmation and with verified data, and keeps the old volumes so that it can be undone',
-  broken: (s, step) => {
+  check: (s, step) => {
     const { restoring, operation } = s.quorum?.status ?? {};
     const isReplacing = operation?.kind === 'RestoreInPlace';
     switch (step.do) {
@@ -98,9 +108,9 @@ export const replacedWithConsent: Invariant = {
       case 'BeginCutOver':
         return notReadyToCutOver(s);
       case 'GiveUpRestore':
-        return notGivenUp(s, step);
+        return checkGiveUp(s, step);
       case 'RetireLost': {
-        const replaced = found(s, step.volumes).map(({ clusterID }) => clusterID);
+        const replaced = findVolumes(s, step.volumes).map(({ clusterID }) => clusterID);
         const wanted = s.observed.restores?.find((one) => one.phase !== 'Failed' && replaced.includes(one.clusterID));
         return wanted === undefined
           ? undefined
@@ -108,12 +118,12 @@ export const replacedWithConsent: Invariant = {
       }
       case 'Retire':
       case 'AbandonRecovery': {
-        const taken = found(s, step.volumes).find(isRestored(s));
+        const taken = findVolumes(s, step.volumes).find(isRestored(s));
         if (taken !== undefined) return `a restore is preparing ${taken.name}`;
       }
     }
-    if (!isReplacing) return OF_REPLACING.includes(step.do) ? 'nothing is being replaced' : undefined;
-    return [...WHILE_EXCHANGING, ...OF_REPLACING].includes(step.do)
+    if (!isReplacing) return CUTOVER_STEPS.includes(step.do) ? 'nothing is being replaced' : undefined;
+    return [...ALLOWED_DURING_DATA_REPLACEMENT, ...CUTOVER_STEPS].includes(step.do)
       ? duringReplacement(s, step)
       : `${step.do} while the data is being replaced`;
   },

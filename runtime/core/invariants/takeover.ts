@@ -7,7 +7,7 @@ const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec
 
 export const takenOverWithConsent: Invariant = {
   name: 'new members join only the cluster that the user confirmed, and old members are removed only while the new ones are serving',
-  broken: forSteps({
+  check: forSteps({
     BeginTakeover: (s, { clusterID }) => {
       if (consentTo(s) !== clusterID) return `the spec does not confirm the takeover of ${clusterID}`;
       if (s.clusterID !== undefined && s.clusterID !== clusterID)

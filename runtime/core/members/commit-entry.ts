@@ -4,15 +4,15 @@
  */
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod, WrittenEntries } from '../cluster/observed.ts';
-import { healthyOldMember, oldMembersIn } from '../cluster/old-members.ts';
+import { healthyOldMember, listedOldMembers } from '../cluster/old-members.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, isHealthyVoter, isLeader } from '../cluster/state.ts';
 
 /** A member rejects writes when its applied index trails the committed index by more than this. */
-const REFUSING_GAP = 5_000n;
+const MAX_APPLY_GAP = 5_000n;
 
 export const isBehind = ({ raftIndex, raftAppliedIndex }: EtcdMemberStatus): boolean =>
-  raftIndex > raftAppliedIndex + REFUSING_GAP;
+  raftIndex > raftAppliedIndex + MAX_APPLY_GAP;
 
 /**
  * Whether a member is waiting for the next Raft entry. After receiving a snapshot, etcd (3.6.16) advances its applied
@@ -26,8 +26,8 @@ export const awaitsEntry = ({ container, deleting, etcd, metrics }: ObservedPod)
 
 export const NO_ENTRIES: WrittenEntries = { written: 0, lastAt: 0 };
 
-const FIRST_PAUSE_MS = 500;
-const MAX_PAUSE_MS = 60_000;
+const INITIAL_BACKOFF_MS = 500;
+const MAX_BACKOFF_MS = 60_000;
 
 /**
  * Whether to commit another entry now. One is not always enough, because an entry that precedes the snapshot becomes
@@ -35,27 +35,27 @@ const MAX_PAUSE_MS = 60_000;
  * problem and more entries would only fill the log.
  */
 const isDue = ({ entries = NO_ENTRIES }: ObservedPod, now: number): boolean =>
-  now - entries.lastAt >= Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** entries.written);
+  now - entries.lastAt >= Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS * 2 ** entries.written);
 
 /** Commits a no-op entry by rewriting a voter's member list entry unchanged. */
 export const commitEntry: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     if (!s.observed.membership.known) return undefined;
-    const silent = s.occupied.flatMap(({ pod }) => (pod !== undefined && awaitsEntry(pod) ? [pod] : []));
-    if (!silent.some((pod) => isDue(pod, s.observed.now))) return undefined;
+    const blocked = s.occupied.flatMap(({ pod }) => (pod !== undefined && awaitsEntry(pod) ? [pod] : []));
+    if (!blocked.some((pod) => isDue(pod, s.observed.now))) return undefined;
     // Never update a learner, because etcd before 3.5.31 and 3.6.12 would turn it into a voter.
     const voters = s.occupied.filter(isHealthyVoter);
     const voter = voters.find((slot) => isLeader(s, slot)) ?? voters[0];
-    const line =
+    const entry =
       voter?.entry.known === true
         ? voter.entry.value
-        : oldMembersIn(s).find(({ id }) => healthyOldMember(s, id) !== undefined);
-    if (line === undefined) return undefined;
+        : listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined);
+    if (entry === undefined) return undefined;
     return {
       do: 'CommitEntry',
-      memberID: line.id,
-      peerURLs: line.peerURLs,
-      silent: silent.flatMap(({ name, container }) =>
+      memberID: entry.id,
+      peerURLs: entry.peerURLs,
+      silent: blocked.flatMap(({ name, container }) =>
         container.id === undefined ? [] : [{ name, container: container.id }],
       ),
     };

@@ -4,14 +4,16 @@
  * there.
  */
 import type { ClusterState, Slot } from '../cluster/state.ts';
-import { isProvenStart } from '../pods/member-predicates.ts';
+import { isVerifiedStart } from '../pods/member-predicates.ts';
 
 /**
  * The namespace of the original, or undefined if the volume is not a copy. Editing the annotation never stops a serving
  * member.
  */
 export const copiedFrom = ({ observed }: ClusterState, { volume, pod }: Slot): string | undefined =>
-  volume?.namespace === observed.namespace || (pod !== undefined && isProvenStart(pod)) ? undefined : volume?.namespace;
+  volume?.namespace === observed.namespace || (pod !== undefined && isVerifiedStart(pod))
+    ? undefined
+    : volume?.namespace;
 
 export const copyWarning = (namespace: string): string =>
   `copied from namespace ${namespace}, and a member on a copy would disrupt the original cluster`;

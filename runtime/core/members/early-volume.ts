@@ -5,7 +5,7 @@
  */
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedEarlyVolume } from '../cluster/observed.ts';
-import { wantedSize } from '../cluster/old-members.ts';
+import { desiredSize } from '../cluster/old-members.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -26,20 +26,20 @@ const mayHaveEarlyVolume = ({ quorum, slots }: ClusterState): boolean =>
   !slots.some(({ member }) => member.deleting);
 
 const nextSlot = (s: ClusterState): Slot | undefined =>
-  mayHaveEarlyVolume(s) && s.occupied.length < wantedSize(s) ? freeSlot(s) : undefined;
+  mayHaveEarlyVolume(s) && s.occupied.length < desiredSize(s) ? freeSlot(s) : undefined;
 
 /** The early volume on which the next member can start. */
 export const nextVolume = (s: ClusterState): ObservedEarlyVolume | undefined => {
   const next = nextSlot(s)?.member;
   if (next === undefined) return undefined;
   return s.observed.early?.volumes.find(
-    ({ name, incarnation, madeWith }) =>
-      name === incarnationName(next.name, incarnation) && madeWith === volumeRecord(next.spec),
+    ({ name, incarnation, createdWith }) =>
+      name === incarnationName(next.name, incarnation) && createdWith === volumeRecord(next.spec),
   );
 };
 
 /** Waits until the learner has a node, because the scheduler might otherwise choose the same node for both members. */
-export const makeVolumeEarly = (s: ClusterState, learner: Slot | undefined): Step | undefined => {
+export const provisionVolumeEarly = (s: ClusterState, learner: Slot | undefined): Step | undefined => {
   const next = nextSlot(s);
   if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
   const member = next.member.name;
@@ -49,7 +49,7 @@ export const makeVolumeEarly = (s: ClusterState, learner: Slot | undefined): Ste
 
 /** Deletes early volumes that no member will use, and placeholder Pods that are no longer needed. */
 export const deleteUnusedEarly: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { early } = s.observed;
     if (early === undefined || early.volumes.length + early.placeholders.length === 0) return undefined;
     const next = nextVolume(s);

@@ -1,21 +1,21 @@
 /** Takes a snapshot of the old cluster of a takeover before the first new member joins. */
-import { addressURL, MAX_SNAPSHOT_NAME_LENGTH, nameEnding, PORTS } from '../../../api/names.ts';
+import { addressURL, MAX_SNAPSHOT_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { hasOldMembers, healthyOldMember, oldMembersIn } from '../cluster/old-members.ts';
+import { hasOldMembers, healthyOldMember, listedOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 /** The name includes the UID, so that the snapshot of an earlier EtcdCluster with the same name is not reused. */
 export const firstSnapshotName = (cluster: string, { uid }: ObservedQuorum): string =>
-  nameEnding(cluster, `-takeover-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
+  withNameSuffix(cluster, `-takeover-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
-export const untilSnapshotIsStored = (s: Recorded): Step | undefined => {
+export const waitForFirstSnapshot = (s: Recorded): Step | undefined => {
   if (s.quorum.spec.takeover?.snapshotFirst !== true || !hasOldMembers(s) || s.occupied.length > 0) return undefined;
   const { cluster, firstSnapshot } = s.observed;
   const name = firstSnapshotName(cluster, s.quorum);
   if (firstSnapshot === undefined) {
-    const sources = oldMembersIn(s)
+    const sources = listedOldMembers(s)
       .flatMap(({ id }) => healthyOldMember(s, id) ?? [])
       .map(({ name: member, ip, tlsName }) => ({
         member,

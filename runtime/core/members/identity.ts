@@ -8,14 +8,14 @@ import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
-import { blackoutConfig, isLocked, nextConfig, relocked } from '../pods/member-config.ts';
-import { allPods, allVolumes, isProvenStart, isStanding } from '../pods/member-predicates.ts';
+import { coldStartConfig, isLocked, lockConfigText, nextConfig } from '../pods/member-config.ts';
+import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 
 /** Removes a Pod from the client Service when its etcd restarts, until its identity is verified again. */
 export const closeToClients: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const pods = s.slots.flatMap(({ member }) =>
       member.pods.filter(
         ({ voterRole, container, verifiedContainer, deleting }) =>
@@ -51,13 +51,13 @@ const stopCopy = (s: ClusterState): Step | undefined => {
 };
 
 export const stopWrongData: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const copy = stopCopy(s);
     if (copy !== undefined) return copy;
     const foreign = s.occupied.flatMap(({ member, pod, identity, entry }) =>
       identity.is === 'foreign' && pod !== undefined && !pod.deleting ? [{ member, pod, identity, entry }] : [],
     );
-    const [first] = foreign.filter(({ pod }) => !isProvenStart(pod));
+    const [first] = foreign.filter(({ pod }) => !isVerifiedStart(pod));
     if (first !== undefined) {
       const { member, pod, identity } = first;
       return {
@@ -82,13 +82,13 @@ export const stopWrongData: Rule<Bootstrapped> = {
 };
 
 export const adoptRecords: Rule = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, observed } = s;
     if (quorum === undefined)
       return wait('Creating', 'the EtcdQuorum is missing; waiting for Crossplane to recreate it');
     const etcdCluster =
       observed.etcdCluster.known && observed.etcdCluster.value.exists ? observed.etcdCluster.value : undefined;
-    const isOfAnotherClaim =
+    const belongsToOtherCluster =
       etcdCluster !== undefined &&
       quorum.status.clusterUID !== undefined &&
       quorum.status.clusterUID !== etcdCluster.uid;
@@ -96,7 +96,7 @@ export const adoptRecords: Rule = {
       allPods(s).length === 0 &&
       allVolumes(s).length === 0 &&
       observed.members.every(({ status }) => status.clusterID === undefined);
-    if (isOfAnotherClaim && nothingLeft) {
+    if (belongsToOtherCluster && nothingLeft) {
       // Keep the record, which may be the only one of the cluster that other Pods with this label belong to. Do not
       // adopt it for the current EtcdCluster either, or it would never be cleared.
       if (observed.foreign.length > 0) return undefined;
@@ -107,7 +107,7 @@ export const adoptRecords: Rule = {
     }
     if (etcdCluster !== undefined && !etcdCluster.deleting && quorum.controllerUID === etcdCluster.uid) {
       const stale =
-        isOfAnotherClaim ||
+        belongsToOtherCluster ||
         observed.members.some(
           ({ firstClusterUID, deleting }) =>
             !deleting && firstClusterUID !== undefined && firstClusterUID !== etcdCluster.uid,
@@ -118,7 +118,7 @@ export const adoptRecords: Rule = {
           observed.budget.controllerUID !== etcdCluster.uid) ||
         // Crossplane has recreated an EtcdMember whose Pod or volume still exists, so it needs its finalizer back.
         (s.clusterID !== undefined &&
-          s.occupied.some((slot) => !slot.member.deleting && !slot.member.finalized && isStanding(slot)));
+          s.occupied.some((slot) => !slot.member.deleting && !slot.member.finalized && hasPodOrVolume(slot)));
       if (stale) return { do: 'Adopt', clusterUID: etcdCluster.uid };
     }
     if (s.clusterID !== undefined && quorum.status.clusterID !== s.clusterID)
@@ -128,18 +128,19 @@ export const adoptRecords: Rule = {
 };
 
 /** The Pod with the configuration for its next start, or undefined if it already has it. */
-export const locked = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
+export const pendingConfig = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
   const { pod, incarnation, member, entry } = slot;
   if (pod === undefined || pod.deleting || incarnation === undefined) return undefined;
   // After a full outage, a Pod gets a one-off configuration, which must not be replaced before etcd has read it.
-  if (!entry.known && pod.container.state !== 'running' && pod.config === blackoutConfig(s, slot, incarnation)?.text)
+  if (!entry.known && pod.container.state !== 'running' && pod.config === coldStartConfig(s, slot, incarnation)?.text)
     return undefined;
   const upToDate = !isOutdated(slot) && optionProblems(member.spec.options ?? {}).length === 0;
   const next = upToDate ? nextConfig(s, slot, incarnation)?.text : undefined;
   // Not the Pod's name, because a ReplicaSet may have created the Pod while the operator was not managing the cluster.
   const name = incarnationName(member.name, incarnation);
   const text =
-    next ?? (pod.config === undefined || pod.container.id === undefined ? undefined : relocked(s, pod.config, name));
+    next ??
+    (pod.config === undefined || pod.container.id === undefined ? undefined : lockConfigText(s, pod.config, name));
   return text === undefined || text === pod.config ? undefined : { ...named(pod), config: text };
 };
 
@@ -148,14 +149,14 @@ export const locked = (s: ClusterState, slot: Slot): (ObjectName & { readonly co
  * the current member list.
  */
 export const lockConfig: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { operation } = s.quorum.status;
     const target = operation?.kind === 'AddMember' ? operation.target : undefined;
     const pods = s.occupied.flatMap((slot) => {
       // The operation that adds a learner writes its configuration.
       if (slot.member.name === target && !(slot.entry.known && slot.entry.value?.isLearner === false)) return [];
       if (slot.entry.known && slot.entry.value === undefined) return [];
-      return locked(s, slot) ?? [];
+      return pendingConfig(s, slot) ?? [];
     });
     return pods.length === 0
       ? undefined
@@ -164,7 +165,7 @@ export const lockConfig: Rule<Bootstrapped> = {
 };
 
 export const openToClients: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const pods = s.occupied.flatMap(({ pod, entry, identity, memberID, volume }) => {
       if (pod === undefined || pod.deleting || identity.is !== 'proven' || memberID === undefined) return [];
       if (!entry.known || entry.value === undefined || entry.value.isLearner) return [];

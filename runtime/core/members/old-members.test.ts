@@ -5,12 +5,12 @@ import { known, unknown } from '../cluster/fact.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
 import { classify } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { removingOldMember } from './old-members.ts';
+import { continueOldMemberRemoval } from './old-members.ts';
 
 const OLD = { id: 'f1', name: 'prod-bq7zk' };
 
 /** The step for an unresponsive old member, `ms` after its removal began. */
-const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step => {
+const next = (pod: Partial<ObservedForeign>, isConfirmed: boolean, ms: number): Step => {
   const observed = parseObserved(
     'formed c1\nwant 1\nlist 0-aaaaa=a1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1',
   );
@@ -21,7 +21,7 @@ const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step
     ...observed,
     quorum: {
       ...quorum,
-      spec: { ...quorum.spec, takeover: isAsked ? { clusterID: 'c1' } : {} },
+      spec: { ...quorum.spec, takeover: isConfirmed ? { clusterID: 'c1' } : {} },
       status: {
         ...quorum.status,
         takingOver: { clusterID: 'c1', size: 1, since: new Date(0).toISOString(), oldMembers: [OLD] },
@@ -31,7 +31,7 @@ const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step
     oldMembers: known([{ name: OLD.name, ip: '10.0.0.1', etcd: unknown('timeout') }]),
     foreign: [{ kind: 'Pod', name: OLD.name, slot: undefined, serving: false, ...pod }],
   });
-  return removingOldMember(s, { target: OLD.id, since: new Date(observed.now - ms).toISOString() });
+  return continueOldMemberRemoval(s, { target: OLD.id, since: new Date(observed.now - ms).toISOString() });
 };
 
 describe('the Pod of an old member that is being removed', () => {

@@ -3,34 +3,34 @@
 import type { EtcdMember } from '../../ports/etcd.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
 import {
-  hasConsent,
+  desiredSize,
   hasOldMembers,
   healthyOldMember,
-  isGivenBack,
+  isTakeoverConfirmed,
+  isTakeoverRolledBack,
+  listedOldMembers,
   oldMemberPod,
-  oldMembersIn,
-  wantedSize,
 } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { safeWithout } from '../pods/member-predicates.ts';
-import { endOf } from './ending.ts';
+import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { endOperation } from './end-operation.ts';
 
-const isAsked = (s: ClusterState): boolean =>
-  hasConsent(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;
+const isRemovalRequested = (s: ClusterState): boolean =>
+  isTakeoverConfirmed(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;
 
 /** Clients depend on the new members once the old ones leave. */
-const allServe = (s: ClusterState): boolean =>
-  s.occupied.length === wantedSize(s) && s.occupied.every(({ serving }) => serving);
+const areAllServing = (s: ClusterState): boolean =>
+  s.occupied.length === desiredSize(s) && s.occupied.every(({ serving }) => serving);
 
-const leavingRank = (s: ClusterState, id: string): number =>
+const removalRank = (s: ClusterState, id: string): number =>
   id === s.leaderID ? 2 : healthyOldMember(s, id) === undefined ? 0 : 1;
 
 /** Removes the old members one at a time, unresponsive ones first and the leader last. */
 export const removeOldMembers: Rule<Listed> = {
-  answer: (s) => {
-    if (s.quorum.spec.replicas === 0 && hasOldMembers(s) && !isGivenBack(s)) {
+  evaluate: (s) => {
+    if (s.quorum.spec.replicas === 0 && hasOldMembers(s) && !isTakeoverRolledBack(s)) {
       return {
         do: 'AskHuman',
         reason: 'OptionsRefused',
@@ -38,9 +38,9 @@ export const removeOldMembers: Rule<Listed> = {
           'replicas is 0, but the new members cannot be paused while they share a quorum with the old ones. Raise replicas to continue the takeover',
       };
     }
-    const [next] = oldMembersIn(s).toSorted((a, b) => leavingRank(s, a.id) - leavingRank(s, b.id));
-    if (next === undefined || !isAsked(s) || !allServe(s)) return undefined;
-    if (!safeWithout(s, next.id)) {
+    const [next] = listedOldMembers(s).toSorted((a, b) => removalRank(s, a.id) - removalRank(s, b.id));
+    if (next === undefined || !isRemovalRequested(s) || !areAllServing(s)) return undefined;
+    if (!hasQuorumWithout(s, next.id)) {
       return wait(
         'TakingOver',
         `old member ${next.name} cannot be removed yet, because the others would lose quorum`,
@@ -62,9 +62,9 @@ export const removeOldMembers: Rule<Listed> = {
  * How long the controller tries to remove the Pod from the Service. An admission policy may reject that or another
  * operator may keep reverting it, which must not block the takeover, since clients can reconnect.
  */
-const LABEL_WITHIN_MS = 60_000;
+const LABEL_TIMEOUT_MS = 60_000;
 /** How long clients are given to notice that the Service no longer routes to a Pod. */
-const CLIENTS_LEAVE_MS = 3_000;
+const CLIENT_DRAIN_MS = 3_000;
 
 /**
  * The Pod of an old member, if this cluster's client Service can select it. Pods of cozystack/etcd-operator have this
@@ -76,22 +76,25 @@ const podBehindService = (s: ClusterState, entry: EtcdMember): ObservedForeign |
   return s.observed.foreign.find((one) => one.kind === 'Pod' && one.name === name);
 };
 
-export const removingOldMember = (s: ClusterState, { target, since }: { target: string; since: string }): Step => {
-  const entry = oldMembersIn(s).find(({ id }) => id === target);
-  if (entry === undefined) return endOf('RemoveOldMember', target, 'removed');
+export const continueOldMemberRemoval = (
+  s: ClusterState,
+  { target, since }: { target: string; since: string },
+): Step => {
+  const entry = listedOldMembers(s).find(({ id }) => id === target);
+  if (entry === undefined) return endOperation('RemoveOldMember', target, 'removed');
   const pod = podBehindService(s, entry);
-  if (!isAsked(s) || !allServe(s) || !safeWithout(s, entry.id)) {
+  if (!isRemovalRequested(s) || !areAllServing(s) || !hasQuorumWithout(s, entry.id)) {
     return pod?.leaving === true
       ? { do: 'LabelOldMember', pod: pod.name, leaves: false }
-      : endOf('RemoveOldMember', target, 'abandoned');
+      : endOperation('RemoveOldMember', target, 'abandoned');
   }
   const begun = Date.parse(since);
-  if (pod?.serving === true && s.observed.now < begun + LABEL_WITHIN_MS) {
+  if (pod?.serving === true && s.observed.now < begun + LABEL_TIMEOUT_MS) {
     return { do: 'LabelOldMember', pod: pod.name, leaves: true };
   }
-  const clientsHave = begun + CLIENTS_LEAVE_MS - s.observed.now;
-  if (pod?.leaving === true && clientsHave > 0) {
-    return wait('TakingOver', `waiting for clients to move off old member ${entry.name}`, clientsHave);
+  const drainRemainingMs = begun + CLIENT_DRAIN_MS - s.observed.now;
+  if (pod?.leaving === true && drainRemainingMs > 0) {
+    return wait('TakingOver', `waiting for clients to move off old member ${entry.name}`, drainRemainingMs);
   }
   const successor = s.occupied.find(isHealthyVoter)?.memberID;
   return entry.id === s.leaderID && successor !== undefined

@@ -1,63 +1,65 @@
 /** Drives the membership change that is recorded in the EtcdQuorum until it completes or is abandoned. */
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
-import { healthyOldMember, oldMembersIn, wantedSize } from '../cluster/old-members.ts';
+import { desiredSize, healthyOldMember, listedOldMembers } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import {
-  isDataless,
+  checkMemberSpecs,
+  checkOldMemberVersions,
+  hasLostData,
+  hasQuorumWithout,
   isPodless,
-  isProvenStart,
   isRefused,
   isTerminal,
+  isVerifiedStart,
+  isVolumeHeldByPod,
   leftovers,
-  livesOnlyIn,
   placement,
   refusalOf,
-  refusedBesideOld,
-  refusedSpec,
-  safeWithout,
-  untilOldMembersAnswer,
-  untilTheyVote,
+  waitForOldMembers,
+  waitForVoters,
   wasBegun,
 } from '../pods/member-predicates.ts';
-import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
-import { differing, hasCorruptAlarm } from '../repair/corrupt.ts';
-import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
-import { isLostWithNode, lostWithNodes } from '../repair/lost-nodes.ts';
+import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
+import { divergedVoters, hasCorruptAlarm } from '../repair/corrupt.ts';
+import { damagedVoters, damageOf, isDamagedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
+import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { awaitsEntry } from './commit-entry.ts';
-import { cannotReachEarlyVolume, makeVolumeEarly } from './early-volume.ts';
-import { endOf } from './ending.ts';
-import { lockConfig, locked, openToClients } from './identity.ts';
-import { removingOldMember } from './old-members.ts';
-import { removingOrphan } from './orphans.ts';
+import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts';
+import { endOperation } from './end-operation.ts';
+import { lockConfig, openToClients, pendingConfig } from './identity.ts';
+import { continueOldMemberRemoval } from './old-members.ts';
+import { continueOrphanRemoval } from './orphans.ts';
 import { recreatePods } from './restart.ts';
 
 /**
  * Most learners respond within this time after starting. No watch reports that, so the controller polls quickly until
  * then.
  */
-const YOUNG_MS = 4_000;
-const YOUNG_RECHECK_MS = 100;
+const FAST_POLL_WINDOW_MS = 4_000;
+const FAST_POLL_MS = 100;
 
 /**
  * Whether a voter must be replaced before another member is added, because it cannot return and etcd rejects additions
  * while a voter is unreachable.
  */
-const mustGoFirst = (s: ClusterState, slot: Slot): boolean => {
+const mustBeReplacedFirst = (s: ClusterState, slot: Slot): boolean => {
   const { entry } = slot;
   if (!entry.known) return false;
-  if ([...lostWithNodes(s), ...damagedData(s), ...differing(s)].some((one) => one.slot === slot && one.safe))
+  if ([...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s)].some((one) => one.slot === slot && one.safe))
     return true;
   // The user has deleted the member or its volume, and the member is unhealthy.
-  const givenUp = (slot.member.deleting || livesOnlyIn(slot)) && !isHealthyVoter(slot) && slot.pod?.ready !== true;
-  const cannotReturn = entry.value === undefined || (!entry.value.isLearner && (isDataless(slot) || givenUp));
-  return cannotReturn && safeWithout(s, entry.value?.id);
+  const isDeletedAndUnhealthy =
+    (slot.member.deleting || isVolumeHeldByPod(slot)) && !isHealthyVoter(slot) && slot.pod?.ready !== true;
+  const cannotReturn =
+    entry.value === undefined || (!entry.value.isLearner && (hasLostData(slot) || isDeletedAndUnhealthy));
+  return cannotReturn && hasQuorumWithout(s, entry.value?.id);
 };
 
-const adding = (
+const continueAddition = (
   s: ClusterState,
   slot: Slot | undefined,
   operation: { incarnation?: string; target: string },
@@ -70,21 +72,21 @@ const adding = (
   const entry = members.find(({ peerURLs }) => own !== undefined && hasPeerURL(peerURLs, cluster, namespace, own));
   const others = s.occupied.filter(({ member }) => member.name !== target);
   const unwanted =
-    slot === undefined || slot.member.deleting || incarnation === undefined || s.occupied.length > wantedSize(s);
-  const urgent = others.some((other) => mustGoFirst(s, other));
+    slot === undefined || slot.member.deleting || incarnation === undefined || s.occupied.length > desiredSize(s);
+  const urgent = others.some((other) => mustBeReplacedFirst(s, other));
 
   if (entry === undefined) {
     // A Pod is only created after etcd lists its member, so a member that was started and is not listed has been
     // removed, and its token must not be reused. Later rules delete its Pod and volume, and a new operation generates a
     // new token. If no Pod was ever created, the token is still usable.
-    const spent = slot !== undefined && wasBegun(slot, incarnation ?? '');
-    if (unwanted || urgent || spent || own === undefined || members.some(({ isLearner }) => isLearner)) {
-      return endOf('AddMember', target, 'abandoned');
+    const isTokenUsed = slot !== undefined && wasBegun(slot, incarnation ?? '');
+    if (unwanted || urgent || isTokenUsed || own === undefined || members.some(({ isLearner }) => isLearner)) {
+      return endOperation('AddMember', target, 'abandoned');
     }
     // etcd rejects adding a member while a voter is disconnected.
     const unhealthy = others.filter((other) => !isHealthyVoter(other));
-    if (unhealthy.length > 0) return untilTheyVote(`${target} will be added`, unhealthy);
-    const away = untilOldMembersAnswer(s);
+    if (unhealthy.length > 0) return waitForVoters(`${target} will be added`, unhealthy);
+    const away = waitForOldMembers(s);
     if (away !== undefined) return away;
     return { do: 'AddLearner', target, peerURL: peerURL(cluster, namespace, own, peerScheme(slot)) };
   }
@@ -93,12 +95,16 @@ const adding = (
   if (!entry.isLearner) {
     // The kubelet reports the Pod as ready about a second later, which the next addition need not wait for. After the
     // last addition, the operation ends when the member is serving, or when only a rollout can make it serve.
-    const more = s.occupied.length < wantedSize(s);
-    const admitted = slot?.pod?.voterRole === true && isProvenStart(slot.pod) && isHealthyVoter(slot);
-    const ruined = (of: Slot): boolean =>
-      isDataless(of) || livesOnlyIn(of) || isLostWithNode(s, of) || damageOf(of) !== undefined;
-    return unwanted || urgent || slot.serving || (admitted && (more || awaitsCorrection(slot))) || ruined(slot)
-      ? endOf('AddMember', target, 'joined')
+    const more = s.occupied.length < desiredSize(s);
+    const admitted = slot?.pod?.voterRole === true && isVerifiedStart(slot.pod) && isHealthyVoter(slot);
+    const isUnrecoverable = (of: Slot): boolean =>
+      hasLostData(of) || isVolumeHeldByPod(of) || isLostWithNode(s, of) || damageOf(of) !== undefined;
+    return unwanted ||
+      urgent ||
+      slot.serving ||
+      (admitted && (more || needsRolloutToServe(slot))) ||
+      isUnrecoverable(slot)
+      ? endOperation('AddMember', target, 'joined')
       : undefined;
   }
 
@@ -111,7 +117,7 @@ const adding = (
   // This learner's data was rejected, which requires manual action. If a voter must be replaced first, the learner is
   // removed without waiting for the user, and its volume is kept.
   if (isRefused(slot)) return urgent ? drop : undefined;
-  if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
+  if (begun && (isLostWithNode(s, slot) || isDamagedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
   if (urgent && pod?.container.state !== 'running') return drop;
   // recreatePods and remakeOutdatedPods recreate a Pod that has terminated or cannot start with outdated settings.
   const stuck = isOutdated(slot) && pod?.container.state !== 'running';
@@ -122,7 +128,7 @@ const adding = (
   // current one.
   const neverJoined = pod?.container.id === undefined || (pod.container.state !== 'running' && entry.name === '');
   if (pod === undefined || (neverJoined && !pod.deleting)) {
-    const refused = refusedSpec([slot]) ?? refusedBesideOld(s, slot);
+    const refused = checkMemberSpecs([slot]) ?? checkOldMemberVersions(s, slot);
     if (refused !== undefined) return refused;
     const config = joiningConfig(s, slot, incarnation);
     if (config === undefined)
@@ -147,7 +153,7 @@ const adding = (
   if (pod.deleting) return wait('Adding', `the Pod of ${target} is terminating`, RETRY_MS);
   if (pod.container.state === 'running' && slot.identity.is === 'proven') {
     // A voter must never start on an empty volume, which the locked configuration prevents.
-    const locking = locked(s, slot);
+    const locking = pendingConfig(s, slot);
     if (locking !== undefined)
       return { do: 'Configure', why: 'as a voter, it must not start without its data', pods: [locking] };
     return { do: 'Promote', target, memberID: entry.id };
@@ -157,18 +163,22 @@ const adding = (
     : slot.identity.is === 'unknown'
       ? ` (${slot.identity.why})`
       : '';
-  const isYoung = s.observed.now - (pod.container.startedAt ?? 0) < YOUNG_MS;
-  return wait('Adding', `${target} is starting as a learner${why}`, isYoung ? YOUNG_RECHECK_MS : STARTING_RECHECK_MS);
+  const hasJustStarted = s.observed.now - (pod.container.startedAt ?? 0) < FAST_POLL_WINDOW_MS;
+  return wait(
+    'Adding',
+    `${target} is starting as a learner${why}`,
+    hasJustStarted ? FAST_POLL_MS : STARTING_RECHECK_MS,
+  );
 };
 
 /**
  * Readiness means nothing during a CORRUPT alarm, because a Pod stays ready until its probe reaches the failure
  * threshold.
  */
-const hasHealed = (s: ClusterState, slot: Slot | undefined, cause: string): boolean =>
+const hasRecovered = (s: ClusterState, slot: Slot | undefined, cause: string): boolean =>
   slot?.serving === true && !(cause === 'DataDiffers' && hasCorruptAlarm(s));
 
-const removing = (
+const continueRemoval = (
   s: ClusterState,
   slot: Slot | undefined,
   operation: { kind: 'RemoveMember' | 'ReplaceMember'; memberID?: string; target: string; cause?: string },
@@ -182,15 +192,15 @@ const removing = (
     // The member is still listed, so the removal can be abandoned if it is no longer needed or no longer safe.
     const isUnneeded =
       kind === 'RemoveMember'
-        ? s.occupied.length <= wantedSize(s)
-        : operation.cause !== undefined && hasHealed(s, slot, operation.cause);
-    if (isUnneeded || (!entry.isLearner && !safeWithout(s, entry.id))) {
-      return endOf(kind, target, 'abandoned');
+        ? s.occupied.length <= desiredSize(s)
+        : operation.cause !== undefined && hasRecovered(s, slot, operation.cause);
+    if (isUnneeded || (!entry.isLearner && !hasQuorumWithout(s, entry.id))) {
+      return endOperation(kind, target, 'abandoned');
     }
     if (entry.id === s.leaderID) {
       const successor =
         s.occupied.find((other) => other.memberID !== entry.id && isHealthyVoter(other))?.memberID ??
-        oldMembersIn(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
+        listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
       if (successor !== undefined) return { do: 'MoveLeader', from: entry.id, to: successor };
     }
     return { do: 'RemoveMember', target, memberID: entry.id };
@@ -199,9 +209,9 @@ const removing = (
   // may never finish terminating.
   const pods = slot === undefined ? [] : leftovers(s, slot.member, slot.member.pods);
   const volumes = slot === undefined ? [] : leftovers(s, slot.member, slot.member.volumes);
-  const mayBeLookedAt = isWorthKeeping(operation.cause) && slot?.member.spec.storage.retention === 'Retain';
+  const keepForInspection = isWorthKeeping(operation.cause) && slot?.member.spec.storage.retention === 'Retain';
   // Rejected data may belong to another cluster, so the volume is kept unless the user deletes the EtcdMember.
-  const keep = mayBeLookedAt || (slot !== undefined && !slot.member.deleting && refusalOf(slot) !== undefined);
+  const keep = keepForInspection || (slot !== undefined && !slot.member.deleting && refusalOf(slot) !== undefined);
   if (keep && pods.length + volumes.length > 0) {
     return { do: 'Retire', target, pods: pods.map(named), volumes: volumes.map(named), keep };
   }
@@ -220,28 +230,30 @@ const removing = (
  * missing Pods and reopens restarted members to clients. With authentication enabled, the learner depends on this too,
  * because querying it requires an auth token, which only a serving voter issues.
  */
-const meanwhile = (s: Bootstrapped, target: string): Step | undefined => {
-  const revived = recreatePods.answer(s);
-  const others = revived?.do !== 'BringUp' || revived.places.every(({ member }) => member.name !== target);
-  return (others ? revived : undefined) ?? lockConfig.answer(s) ?? openToClients.answer(s);
+const maintainOtherMembers = (s: Bootstrapped, target: string): Step | undefined => {
+  const recreation = recreatePods.evaluate(s);
+  const others = recreation?.do !== 'BringUp' || recreation.places.every(({ member }) => member.name !== target);
+  return (others ? recreation : undefined) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s);
 };
 
 export const continueChange: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const inFlight = s.quorum.status.operation;
     if (inFlight === undefined) return undefined;
     const { target, kind } = inFlight;
     const slot = s.slots.find(({ member }) => member.name === target);
     if (target !== undefined && kind === 'AddMember') {
-      const step = adding(s, slot, { ...inFlight, target });
-      return (step?.do === 'Wait' ? (meanwhile(s, target) ?? makeVolumeEarly(s, slot)) : undefined) ?? step;
+      const step = continueAddition(s, slot, { ...inFlight, target });
+      return (
+        (step?.do === 'Wait' ? (maintainOtherMembers(s, target) ?? provisionVolumeEarly(s, slot)) : undefined) ?? step
+      );
     }
     if (target !== undefined && (kind === 'RemoveMember' || kind === 'ReplaceMember')) {
-      return removing(s, slot, { ...inFlight, kind, target });
+      return continueRemoval(s, slot, { ...inFlight, kind, target });
     }
     if (target !== undefined && kind === 'RemoveOldMember' && s.observed.membership.known)
-      return removingOldMember(s, { ...inFlight, target });
-    if (target !== undefined && kind === 'RemoveOrphan') return removingOrphan(s, { ...inFlight, target });
+      return continueOldMemberRemoval(s, { ...inFlight, target });
+    if (target !== undefined && kind === 'RemoveOrphan') return continueOrphanRemoval(s, { ...inFlight, target });
     return {
       do: 'AskHuman',
       reason: 'OperationUnknown',

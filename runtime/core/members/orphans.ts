@@ -1,12 +1,12 @@
 /** Removes orphans: members that etcd lists, that this operator added, and that have no Kubernetes objects left. */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { isGivenBack } from '../cluster/old-members.ts';
+import { isTakeoverRolledBack } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { listedIncarnation, unknownMembersIn } from '../cluster/unknown-members.ts';
-import { safeWithout } from '../pods/member-predicates.ts';
-import { endOf } from './ending.ts';
+import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
+import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { endOperation } from './end-operation.ts';
 
 type Verdict =
   | { readonly is: 'orphan'; readonly name: string }
@@ -21,7 +21,7 @@ type Verdict =
  * it must have no Pod, volume or record in Kubernetes. A member with any other URL may have been added by a user who is
  * about to start it.
  */
-const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
+const classifyUnknownMember = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
   const own = listedIncarnation(s.observed, unknownMember);
   if (own === undefined) return { is: 'kept' };
   const found = s.observed.unknownMembers?.find(({ id }) => id === unknownMember.id);
@@ -29,7 +29,7 @@ const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
   const [trace] = found.traces.value;
   if (trace !== undefined) return { is: 'kept', why: `${trace} exists` };
   if (found.answers) return { is: 'kept', why: 'it still responds' };
-  if (!safeWithout(s, unknownMember.id)) return { is: 'kept', why: 'the others would lose quorum' };
+  if (!hasQuorumWithout(s, unknownMember.id)) return { is: 'kept', why: 'the others would lose quorum' };
   return { is: 'orphan', name: own.name };
 };
 
@@ -38,7 +38,7 @@ const mayBeOldMember = ({ quorum: { spec, status } }: Listed): boolean =>
   spec.takeover !== undefined && status.takingOver === undefined;
 
 /** The message suffix that explains how to finish or cancel such a takeover. */
-const toTakeover = (s: Listed): string =>
+const takeoverAdvice = (s: Listed): string =>
   mayBeOldMember(s)
     ? `. If it belongs to the cluster that is being taken over, set spec.takeover.clusterID to "${s.clusterID}" instead`
     : '';
@@ -48,15 +48,15 @@ const toTakeover = (s: Listed): string =>
  * a voter.
  */
 export const unknownMembers: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     // Rolling back a takeover only removes members, and must not be blocked by one that another EtcdCluster added.
-    if (isGivenBack(s)) return undefined;
+    if (isTakeoverRolledBack(s)) return undefined;
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
-    const found = unknownMembersIn(s).map((unknownMember) => ({
-      stranger: unknownMember,
-      verdict: judge(s, unknownMember),
+    const found = findUnknownMembers(s).map((unknownMember) => ({
+      unknownMember,
+      verdict: classifyUnknownMember(s, unknownMember),
     }));
-    for (const { stranger: unknownMember, verdict } of found) {
+    for (const { unknownMember, verdict } of found) {
       if (verdict.is !== 'orphan') continue;
       return {
         do: 'BeginOperation',
@@ -68,7 +68,7 @@ export const unknownMembers: Rule<Listed> = {
     }
     const [first] = found;
     if (first === undefined) return undefined;
-    const { stranger: listedMember, verdict } = first;
+    const { unknownMember: listedMember, verdict } = first;
     if (verdict.is === 'unclear') {
       return wait(
         'MemberListOrphan',
@@ -81,27 +81,27 @@ export const unknownMembers: Rule<Listed> = {
     return {
       do: 'AskHuman',
       reason: 'MemberListUnknownMember',
-      message: `etcd lists member ${listedMember.id} (${label}), which has no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${listedMember.id}" once the other members are healthy${toTakeover(s)}`,
+      message: `etcd lists member ${listedMember.id} (${label}), which has no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${listedMember.id}" once the other members are healthy${takeoverAdvice(s)}`,
       ...(mayBeOldMember(s) ? {} : { details: { unknownMemberID: listedMember.id } }),
     };
   },
 };
 
 /** Continues the removal, repeating all checks before the call to etcd because the member may have started since. */
-export const removingOrphan = (
+export const continueOrphanRemoval = (
   s: ClusterState,
   { target, memberID }: { readonly target: string; readonly memberID?: string },
 ): Step | undefined => {
   if (!s.observed.membership.known) return undefined;
   const entry = s.observed.membership.value.members.find(({ id }) => id === memberID);
-  if (entry === undefined) return endOf('RemoveOrphan', target, 'removed');
-  const unknownMember = unknownMembersIn(s).find(({ id }) => id === entry.id);
-  if (unknownMember === undefined) return endOf('RemoveOrphan', target, 'abandoned');
-  const verdict = judge(s, unknownMember);
+  if (entry === undefined) return endOperation('RemoveOrphan', target, 'removed');
+  const unknownMember = findUnknownMembers(s).find(({ id }) => id === entry.id);
+  if (unknownMember === undefined) return endOperation('RemoveOrphan', target, 'abandoned');
+  const verdict = classifyUnknownMember(s, unknownMember);
   if (verdict.is === 'unclear') {
     return wait('MemberListOrphan', `cannot determine whether ${target} still has a Pod or volume`, RETRY_MS);
   }
   return verdict.is === 'orphan'
     ? { do: 'RemoveMember', target, memberID: entry.id }
-    : endOf('RemoveOrphan', target, 'abandoned');
+    : endOperation('RemoveOrphan', target, 'abandoned');
 };

@@ -1,32 +1,32 @@
 /** Chooses the next membership change. */
 
 import { present } from '../../../api/present.ts';
-import { wantedSize } from '../cluster/old-members.ts';
+import { desiredSize } from '../cluster/old-members.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import {
+  checkMemberSpecs,
+  checkOldMemberVersions,
   freeSlot,
-  isDataless,
+  hasLostData,
+  hasQuorumWithout,
   isUnwanted,
+  isVolumeHeldByPod,
   leftovers,
-  livesOnlyIn,
-  refusedBesideOld,
-  refusedSpec,
-  safeWithout,
   spareInMs,
-  untilOldMembersAnswer,
-  untilTheyVote,
+  waitForOldMembers,
+  waitForVoters,
 } from '../pods/member-predicates.ts';
-import { differing } from '../repair/corrupt.ts';
-import { damagedData } from '../repair/damaged-data.ts';
-import { lostWithNodes } from '../repair/lost-nodes.ts';
+import { divergedVoters } from '../repair/corrupt.ts';
+import { damagedVoters } from '../repair/damaged-data.ts';
+import { votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { nextVolume } from './early-volume.ts';
-import { untilSnapshotIsStored } from './first-snapshot.ts';
+import { waitForFirstSnapshot } from './first-snapshot.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
 export const deleteLeftovers: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     for (const { member, strayPods, strayVolumes } of s.slots) {
       const pods = leftovers(s, member, strayPods);
       const volumes = leftovers(s, member, strayVolumes);
@@ -45,7 +45,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
   for (const slot of s.occupied) {
     const { entry, member, memory } = slot;
     if (!entry.known) continue;
-    const safe = safeWithout(s, entry.value?.id);
+    const safe = hasQuorumWithout(s, entry.value?.id);
     // The user may have deleted several members. Do not replace a healthy one while another is missing, because each
     // replacement would leave fewer copies of the data. An unresponsive member counts as unhealthy only if its Pod is
     // also unready.
@@ -54,7 +54,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
       lost.push({ slot, why: 'etcd no longer lists it', reason: 'ReplacementHeld', safe });
     } else if (entry.value.isLearner) {
       lost.push({ slot, why: 'it is a learner, but no operation is adding it', reason: 'ReplacementHeld', safe });
-    } else if (isDataless(slot)) {
+    } else if (hasLostData(slot)) {
       lost.push(
         memory
           ? { slot, why: 'its Pod is gone and its data was in memory', reason: 'MemoryLost', safe }
@@ -62,21 +62,21 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
       );
     } else if (member.deleting) {
       deleted.push({ slot, why: 'its EtcdMember was deleted', reason: 'ReplacementHeld', safe: safe && inTurn });
-    } else if (livesOnlyIn(slot)) {
+    } else if (isVolumeHeldByPod(slot)) {
       deleted.push({ slot, why: 'its volume is being deleted', reason: 'VolumeLost', safe: safe && inTurn });
     }
   }
-  return [...lost, ...lostWithNodes(s), ...damagedData(s), ...differing(s), ...deleted];
+  return [...lost, ...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s), ...deleted];
 };
 
 export const replaceMember: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const next = replacements(s).find(({ safe }) => safe);
     if (next === undefined) return undefined;
     // When a namespace or EtcdCluster is deleted, Pods may terminate before the EtcdMembers get a deletion timestamp,
     // so rule that out before acting on a missing Pod or volume.
     const { namespaceTerminating, etcdCluster } = s.observed;
-    const missing = isDataless(next.slot) || next.slot.pod?.deleting === true || next.slot.volume?.deleting === true;
+    const missing = hasLostData(next.slot) || next.slot.pod?.deleting === true || next.slot.volume?.deleting === true;
     if (missing && !namespaceTerminating.known) {
       return wait('Replacing', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
@@ -99,7 +99,7 @@ export const replaceMember: Rule<Listed> = {
  */
 export const replacementBlocked: Rule<Listed> = {
   about: 'BlockedReplacement',
-  answer: (s) => {
+  evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
     const [first] = replacements(s);
     if (first === undefined) return undefined;
@@ -116,7 +116,7 @@ export const replacementBlocked: Rule<Listed> = {
 };
 
 /** The removal order when scaling down, lowest first. */
-const leavingRank = (s: ClusterState, slot: Slot): number => {
+const removalRank = (s: ClusterState, slot: Slot): number => {
   if (isLeader(s, slot)) return 4;
   if (!isHealthyVoter(slot)) return slot.entry.known && slot.entry.value?.isLearner === true ? 1 : 0;
   // A drain is about to evict this member anyway, so removing it avoids a second disruption.
@@ -124,15 +124,15 @@ const leavingRank = (s: ClusterState, slot: Slot): number => {
 };
 
 export const scale: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { occupied } = s;
-    const want = wantedSize(s);
+    const want = desiredSize(s);
     if (occupied.length > want) {
       const [leaving] = occupied.toSorted(
-        (a, b) => leavingRank(s, a) - leavingRank(s, b) || b.member.ordinal - a.member.ordinal,
+        (a, b) => removalRank(s, a) - removalRank(s, b) || b.member.ordinal - a.member.ordinal,
       );
       if (leaving === undefined) return undefined;
-      if (!safeWithout(s, leaving.memberID)) {
+      if (!hasQuorumWithout(s, leaving.memberID)) {
         return wait(
           'Removing',
           `${leaving.member.name} cannot be removed yet, because the others would lose quorum`,
@@ -149,14 +149,14 @@ export const scale: Rule<Listed> = {
     }
     if (occupied.length < want) {
       const unhealthy = occupied.filter((slot) => !isHealthyVoter(slot));
-      if (unhealthy.length > 0) return untilTheyVote('a member will be added', unhealthy);
+      if (unhealthy.length > 0) return waitForVoters('a member will be added', unhealthy);
       const free = freeSlot(s);
       if (free === undefined) return wait('Creating', 'waiting for Crossplane to create the next EtcdMember', RETRY_MS);
       return (
-        refusedSpec([free]) ??
-        refusedBesideOld(s, free) ??
-        untilOldMembersAnswer(s) ??
-        untilSnapshotIsStored(s) ?? {
+        checkMemberSpecs([free]) ??
+        checkOldMemberVersions(s, free) ??
+        waitForOldMembers(s) ??
+        waitForFirstSnapshot(s) ?? {
           do: 'BeginOperation',
           kind: 'AddMember',
           target: free.member.name,
@@ -174,7 +174,7 @@ export const scale: Rule<Listed> = {
  * EtcdQuorum yet.
  */
 export const returnUnusedSlot: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const soon = s.slots.filter((slot) => slot.incarnation === undefined && isUnwanted(s, slot));
     const [first] = soon.map((slot) => spareInMs(s, slot)).toSorted((a, b) => b - a);
     return first === undefined || first === 0

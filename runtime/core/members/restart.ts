@@ -5,8 +5,8 @@ import { isPaused } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped } from '../cluster/state.ts';
 import type { Placement } from '../cluster/steps.ts';
-import { blackoutConfig, nextConfig } from '../pods/member-config.ts';
-import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } from '../pods/member-predicates.ts';
+import { coldStartConfig, nextConfig } from '../pods/member-config.ts';
+import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
 import { copiedFrom } from './copied-volumes.ts';
 
 /**
@@ -17,7 +17,7 @@ const holdsVolume = ({ volumes }: ObservedMember, { incarnation }: ObservedPod):
   volumes.some((volume) => volume.incarnation === incarnation && volume.deleting);
 
 export const pause: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     if (!isPaused(s)) return undefined;
     const [lastCopy] = s.slots.flatMap(({ member, memory }) =>
       member.pods
@@ -54,7 +54,7 @@ export const pause: Rule<Bootstrapped> = {
  * after a full outage.
  */
 export const recreatePods: Rule<Bootstrapped> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
     // A member whose EtcdMember was deleted is only restarted if the cluster has no quorum.
     const lost = s.occupied.filter(
@@ -64,23 +64,23 @@ export const recreatePods: Rule<Bootstrapped> = {
         !(slot.entry.known && slot.entry.value === undefined),
     );
     if (lost.length === 0) return undefined;
-    const ended = lost.flatMap(({ pod, volume }) =>
+    const terminated = lost.flatMap(({ pod, volume }) =>
       pod !== undefined && !pod.deleting && volume !== undefined && !volume.deleting ? [named(pod)] : [],
     );
-    if (ended.length > 0) {
+    if (terminated.length > 0) {
       return {
         do: 'DeletePods',
         reason: 'Restarting',
         why: 'the Pod terminated and is being recreated on its volume',
-        pods: ended,
+        pods: terminated,
       };
     }
     const places = lost.flatMap((slot): Placement[] => {
       const { incarnation, pod, volume, memory } = slot;
       if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
         return [];
-      if (isRefused(slot) || copiedFrom(s, slot) !== undefined || refusedSpec([slot]) !== undefined) return [];
-      const config = (s.observed.membership.known ? nextConfig : blackoutConfig)(s, slot, incarnation);
+      if (isRefused(slot) || copiedFrom(s, slot) !== undefined || checkMemberSpecs([slot]) !== undefined) return [];
+      const config = (s.observed.membership.known ? nextConfig : coldStartConfig)(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
     if (places.length === 0) return undefined;

@@ -5,9 +5,9 @@ import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
  * The kubelet's back-off starts at 10 s, doubles with each failure and resets after ten minutes without one, so 40 s
  * means at least three consecutive failed starts. The restart count is less reliable because it includes old restarts.
  */
-const CERTAIN_BACK_OFF_S = 40;
+const CRASH_LOOP_BACK_OFF_S = 40;
 /** Fallback if the kubelet's message does not have the expected format. */
-const CERTAIN_RESTARTS = 5;
+const CRASH_LOOP_RESTARTS = 5;
 
 const backOffSeconds = (message: string): number | undefined => {
   const found = /^back-off (?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)? restarting/.exec(message);
@@ -19,7 +19,7 @@ const backOffSeconds = (message: string): number | undefined => {
 export const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: ObservedContainer): boolean => {
   if (state !== 'waiting' || waitingReason !== 'CrashLoopBackOff' || lastExit === undefined) return false;
   const seconds = backOffSeconds(waitingMessage ?? '');
-  return seconds === undefined ? restarts >= CERTAIN_RESTARTS : seconds >= CERTAIN_BACK_OFF_S;
+  return seconds === undefined ? restarts >= CRASH_LOOP_RESTARTS : seconds >= CRASH_LOOP_BACK_OFF_S;
 };
 
 /**

@@ -7,7 +7,7 @@ import {
   type EtcdMinor,
   etcdConfigFile,
   etcdMinor,
-  everyAddress,
+  listenURL,
   lockedConfig,
   optionProblems,
 } from './etcd-config.ts';
@@ -23,7 +23,7 @@ const config = (more: Partial<EtcdConfig> = {}): EtcdConfig => ({
   dataDir: '/var/lib/etcd/blue-0-a',
   peerURL: 'http://blue-0-a.blue.shop.svc:2380',
   clientURL: 'http://blue-0-a.blue.shop.svc:2379',
-  listen: { peer: everyAddress(2380), client: everyAddress(2379), metrics: everyAddress(2381) },
+  listen: { peer: listenURL(2380), client: listenURL(2379), metrics: listenURL(2381) },
   initialCluster: three,
   initialClusterState: 'new',
   initialClusterToken: 'uid-1',
@@ -58,7 +58,7 @@ describe('the configuration file', () => {
   test('omits options that the spec does not set', () => {
     const { logLevel, ...others } = ETCD_OPTIONS;
     for (const { key } of Object.values(others)) assert.equal(key in read(), false, key);
-    assert.equal(read()[logLevel.key], logLevel.sameAsAbsent);
+    assert.equal(read()[logLevel.key], logLevel.defaultValue);
   });
 
   test('writes numbers and booleans unquoted and the retention as a string, because etcd requires that', () => {
@@ -148,7 +148,7 @@ describe('the locked configuration', () => {
 });
 
 describe('option problems', () => {
-  const fine = [
+  const valid = [
     {},
     { quotaBackendBytes: 0 },
     { autoCompactionRetention: '0' },
@@ -158,7 +158,7 @@ describe('option problems', () => {
     { autoCompactionMode: 'periodic', autoCompactionRetention: '0.5h' },
     { snapshotCount: 1 },
   ] as const;
-  for (const options of fine) {
+  for (const options of valid) {
     test(`accepts ${JSON.stringify(options)}`, () => {
       assert.deepEqual(optionProblems(options), []);
     });
@@ -177,11 +177,11 @@ describe('option problems', () => {
     [{ autoCompactionMode: 'revision', autoCompactionRetention: '99999999999999999999' }, /more revisions than/],
     [{ autoCompactionMode: 'weekly' as 'periodic' }, /autoCompactionMode is "weekly": expected periodic or revision/],
   ] as const;
-  for (const [options, sentence] of bad) {
+  for (const [options, pattern] of bad) {
     test(`rejects ${JSON.stringify(options)} and names the expected value`, () => {
       const problems = optionProblems(options);
       assert.equal(problems.length, 1);
-      assert.match(problems[0] ?? '', sentence);
+      assert.match(problems[0] ?? '', pattern);
     });
   }
 });

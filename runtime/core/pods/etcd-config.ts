@@ -2,7 +2,7 @@
  * Renders etcd's configuration file from typed values. etcd silently ignores unknown keys and fails to start on a value
  * of the wrong type, so keys are chosen by minor version and values are serialized by type.
  */
-import { accepts, configEntry, givenOptions } from '../../../api/etcd-options.ts';
+import { configEntry, configuredOptions, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 
@@ -61,7 +61,7 @@ export type EtcdConfig = {
  * A listen URL for all addresses, including IPv6. `0.0.0.0` looks IPv4-only, but etcd uses Go's "tcp" network, which
  * opens a dual-stack socket. Unlike `[::]`, it also works on a kernel without IPv6.
  */
-export const everyAddress = (port: number, scheme: 'http' | 'https' = 'http'): string => `${scheme}://0.0.0.0:${port}`;
+export const listenURL = (port: number, scheme: 'http' | 'https' = 'http'): string => `${scheme}://0.0.0.0:${port}`;
 
 /**
  * Locks the configuration of a member that has joined, by listing no peer from which etcd could learn the cluster. etcd
@@ -81,10 +81,9 @@ const MAX_HOURS = 2_562_047;
 const retentionProblems = ({ autoCompactionRetention, autoCompactionMode }: EtcdMemberOptions): readonly string[] => {
   if (autoCompactionRetention === undefined) return [];
   const given = `options.autoCompactionRetention is "${autoCompactionRetention}"`;
-  const [unit, most] =
-    autoCompactionMode === 'revision' ? ['revisions', Number.MAX_SAFE_INTEGER] : ['hours', MAX_HOURS];
+  const [unit, max] = autoCompactionMode === 'revision' ? ['revisions', Number.MAX_SAFE_INTEGER] : ['hours', MAX_HOURS];
   if (/^\d+$/.test(autoCompactionRetention)) {
-    return Number(autoCompactionRetention) > most ? [`${given}: more ${unit} than etcd supports`] : [];
+    return Number(autoCompactionRetention) > max ? [`${given}: more ${unit} than etcd supports`] : [];
   }
   // etcd would accept this, read "5m" as 300 billion revisions and silently never compact.
   return autoCompactionMode === 'revision'
@@ -94,10 +93,10 @@ const retentionProblems = ({ autoCompactionRetention, autoCompactionMode }: Etcd
 
 /** One message for each option that etcd would reject or misinterpret. */
 export const optionProblems = (options: EtcdMemberOptions): readonly string[] => {
-  const wrong = givenOptions(options)
-    .filter(({ option, value }) => !accepts(option, value))
+  const invalid = configuredOptions(options)
+    .filter(({ option, value }) => !isValidOptionValue(option, value))
     .map(({ name, option, value }) => `options.${name} is ${JSON.stringify(value)}: expected ${option.expected}`);
-  return wrong.length > 0 ? wrong : retentionProblems(options);
+  return invalid.length > 0 ? invalid : retentionProblems(options);
 };
 
 type Value = string | number | boolean | readonly string[] | { readonly [key: string]: Value };
@@ -124,7 +123,7 @@ const withCompactionMode = (options: EtcdMemberOptions = {}): EtcdMemberOptions 
     : { ...options, autoCompactionMode: options.autoCompactionMode ?? 'periodic' };
 
 const entries = (config: EtcdConfig): Record<string, Value> => {
-  const options = givenOptions(withCompactionMode(config.options)).map(({ option, value }) =>
+  const options = configuredOptions(withCompactionMode(config.options)).map(({ option, value }) =>
     configEntry(option, value, config.minor),
   );
   return {

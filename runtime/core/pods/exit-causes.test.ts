@@ -269,11 +269,11 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
 ];
 
 describe('the cause of an exit', () => {
-  for (const [name, exit, cause, says] of cases) {
+  for (const [name, exit, cause, pattern] of cases) {
     test(`is ${cause} for ${name}`, () => {
       const classified = classifyExit(exit);
       assert.equal(classified.reason, cause);
-      assert.match(classified.message, says);
+      assert.match(classified.message, pattern);
     });
   }
 

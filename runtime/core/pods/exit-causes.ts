@@ -163,15 +163,15 @@ const SIGKILL = 9;
 const SIGTERM = 15;
 const SIGBUS = 7;
 /** A container that was terminated by a signal exits with this code plus the signal number. */
-const BY_SIGNAL = 128;
+const SIGNAL_EXIT_BASE = 128;
 /** Go's exit code for a panic or a fatal signal. */
 const GO_CRASH = 2;
 
 /**
- * The first matching pattern wins. {@link causeOf} tries them on etcd's last error, and then on all lines above the
+ * The first matching pattern wins. {@link findCause} tries them on etcd's last error, and then on all lines above the
  * info level.
  */
-const words: readonly (readonly [RegExp, ExitCause])[] = [
+const PATTERNS: readonly (readonly [RegExp, ExitCause])[] = [
   [/no space left on device/, 'DiskFull'],
   // At its first start, etcd preallocates a 64 MB write-ahead log, for which the volume has no space.
   [/failed to create WAL/, 'DiskFull'],
@@ -208,10 +208,10 @@ const words: readonly (readonly [RegExp, ExitCause])[] = [
 
 export const classifyExit = (exit: Exit): ClassifiedExit => {
   const text = exit.message ?? '';
-  const detail = lastSentence(text);
-  const reason = causeOf(exit, text, detail);
+  const detail = lastError(text);
+  const reason = findCause(exit, text, detail);
   const { what, todo, todoWithoutReplacement = todo } = explanations[reason];
-  const quoted = detail === undefined || quiet.has(reason) ? '' : ` ("${detail}")`;
+  const quoted = detail === undefined || UNQUOTED_CAUSES.has(reason) ? '' : ` ("${detail}")`;
   return {
     reason,
     message: `${what}${quoted}; ${todo}`,
@@ -220,7 +220,7 @@ export const classifyExit = (exit: Exit): ClassifiedExit => {
 };
 
 /** Causes whose message is clearer without etcd's error. */
-const quiet: ReadonlySet<ExitCause> = new Set([
+const UNQUOTED_CAUSES: ReadonlySet<ExitCause> = new Set([
   'OutOfMemory',
   'Stopped',
   'Killed',
@@ -231,20 +231,20 @@ const quiet: ReadonlySet<ExitCause> = new Set([
   'PeerURLsDiffer',
 ]);
 
-const causeOf = (exit: Exit, text: string, detail: string | undefined): ExitCause => {
+const findCause = (exit: Exit, text: string, detail: string | undefined): ExitCause => {
   if (exit.reason === 'OOMKilled') return 'OutOfMemory';
   // etcd exits with 0 on SIGTERM because it is PID 1 of its container. A removed member also exits with 0.
   if (exit.exitCode === 0) return 'Stopped';
 
   const found =
-    words.find(([pattern]) => detail !== undefined && pattern.test(detail)) ??
-    words.find(([pattern]) => pattern.test(lastWordsOf(text)));
+    PATTERNS.find(([pattern]) => detail !== undefined && pattern.test(detail)) ??
+    PATTERNS.find(([pattern]) => pattern.test(withoutInfoLines(text)));
   if (found !== undefined) {
     const [, cause] = found;
     return cause === 'WipedOrWalGone' && exit.joining === true ? 'PeersNotReached' : cause;
   }
 
-  const signal = exit.signal ?? (exit.exitCode > BY_SIGNAL ? exit.exitCode - BY_SIGNAL : undefined);
+  const signal = exit.signal ?? (exit.exitCode > SIGNAL_EXIT_BASE ? exit.exitCode - SIGNAL_EXIT_BASE : undefined);
   if (signal === SIGBUS) return 'SigBus';
   if (signal === SIGTERM) return 'Stopped';
   if (signal === SIGKILL) return 'Killed';
@@ -257,14 +257,14 @@ const causeOf = (exit: Exit, text: string, detail: string | undefined): ExitCaus
 };
 
 /** Drops debug and info lines, in which etcd prints its configuration, which could match a pattern by accident. */
-const lastWordsOf = (text: string): string =>
+const withoutInfoLines = (text: string): string =>
   text
     .split('\n')
     .filter((line) => !/"level":"(?:debug|info)"/.test(line))
     .join('\n');
 
 /** The last `"error"` in etcd's log, the panic, or the only plain line. Undefined if the text has none. */
-const lastSentence = (text: string): string | undefined => {
+const lastError = (text: string): string | undefined => {
   const panic = /^panic: (.+)$/m.exec(text)?.[1];
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   const severe = lines.findLast((line) => /"level":"(?:warn|error|fatal|panic)"/.test(line) && /"error":"/.test(line));
@@ -273,15 +273,15 @@ const lastSentence = (text: string): string | undefined => {
   const cutOff = last !== undefined && !last.startsWith('{') ? last : undefined;
   const fatal = lines.findLast((line) => /"level":"(?:fatal|panic)"/.test(line));
 
-  const sentence =
+  const error =
     errorOf(fatal) ??
     errorOf(cutOff) ??
     panic ??
     errorOf(severe) ??
     field(fatal, 'msg') ??
     (cutOff !== undefined && lines.length === 1 && !cutOff.includes('stacktrace') ? cutOff : undefined);
-  if (sentence === undefined) return undefined;
-  return plainText(sentence, MAX_LENGTH);
+  if (error === undefined) return undefined;
+  return plainText(error, MAX_LENGTH);
 };
 
 const MAX_LENGTH = 300;

@@ -23,7 +23,7 @@ export const exitReasons: Partial<Record<ExitCause, Reason>> = {
  * Classifies the last exit of the Pod's container, if there was one. A locked configuration lists no peers, so an error
  * about reaching none means that the write-ahead log is gone.
  */
-export const lastExitOf = ({ container, config }: ObservedPod, joining?: boolean): ClassifiedExit | undefined => {
+export const classifyLastExit = ({ container, config }: ObservedPod, joining?: boolean): ClassifiedExit | undefined => {
   const { lastExit } = container;
   if (lastExit === undefined) return undefined;
   const { code, reason, signal, message } = lastExit;

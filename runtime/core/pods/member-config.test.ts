@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import {
-  blackoutConfig,
   bootstrapConfig,
+  coldStartConfig,
   isLocked,
   joiningConfig,
+  lockConfigText,
   type MemberConfig,
   nextConfig,
-  relocked,
-  settledConfig,
+  restartConfig,
 } from './member-config.ts';
 
 const setup = (notation: string, ordinal = 0): { s: ClusterState; slot: Slot; token: string } => {
@@ -72,7 +72,7 @@ describe('the bootstrap configuration', () => {
 describe('the configuration of a later start', () => {
   it('lists only the member itself, so that etcd cannot join a cluster with an empty volume', () => {
     const { s, slot, token } = setup(running);
-    const config = settledConfig(s, slot, token);
+    const config = restartConfig(s, slot, token);
     assert.equal(config?.initialState, 'existing');
     assert.equal(setting(config, 'initial-cluster'), url('demo-0-aaaaa'));
     assert.ok(config !== undefined && isLocked(config.text));
@@ -81,14 +81,14 @@ describe('the configuration of a later start', () => {
   it('does not change when the record of the attempt is lost', () => {
     const { s, slot, token } = setup(running);
     const without = setup(running.replace(/attempt.*\n/, ''));
-    assert.equal(settledConfig(without.s, without.slot, without.token)?.text, settledConfig(s, slot, token)?.text);
+    assert.equal(restartConfig(without.s, without.slot, without.token)?.text, restartConfig(s, slot, token)?.text);
   });
 
   it('omits the corruption check when there is no quorum to compare with', () => {
     const { s, slot, token } = setup(running);
-    assert.equal(setting(settledConfig(s, slot, token), 'feature-gates'), 'InitialCorruptCheck=true');
-    assert.equal(setting(blackoutConfig(s, slot, token), 'feature-gates'), undefined);
-    assert.ok(isLocked(blackoutConfig(s, slot, token)?.text ?? ''));
+    assert.equal(setting(restartConfig(s, slot, token), 'feature-gates'), 'InitialCorruptCheck=true');
+    assert.equal(setting(coldStartConfig(s, slot, token), 'feature-gates'), undefined);
+    assert.ok(isLocked(coldStartConfig(s, slot, token)?.text ?? ''));
   });
 });
 
@@ -96,7 +96,7 @@ describe('peer TLS', () => {
   const peers = (version: string): unknown => {
     const { s, slot, token } = setup(running);
     const spec = { ...slot.member.spec, version, tls: { peer: { secretName: 'demo-peer-tls' } } };
-    return setting(settledConfig(s, { ...slot, member: { ...slot.member, spec } }, token), 'peer-transport-security');
+    return setting(restartConfig(s, { ...slot, member: { ...slot.member, spec } }, token), 'peer-transport-security');
   };
 
   it('requires the name of the cluster in certificates, because the same CA may sign for other clusters', () => {
@@ -170,12 +170,12 @@ describe('relocked', () => {
     const forming = setup(attempt);
     const text = `${bootstrapConfig(forming.s, forming.slot, forming.token)?.text ?? ''}some-setting: "of an older minor"\n`;
     const { s } = setup(running);
-    const closed = relocked(s, text, 'demo-0-aaaaa');
+    const closed = lockConfigText(s, text, 'demo-0-aaaaa');
     assert.ok(!isLocked(text));
     assert.ok(isLocked(closed));
     const rest = (of: string): string[] => of.split('\n').filter((line) => !line.startsWith('initial-cluster'));
     assert.deepEqual(rest(closed), rest(text));
-    assert.equal(relocked(s, closed, 'demo-0-aaaaa'), closed);
+    assert.equal(lockConfigText(s, closed, 'demo-0-aaaaa'), closed);
   });
 });
 

@@ -1,6 +1,6 @@
 /** Builds etcd's configuration for each kind of start: bootstrapping a cluster, joining one, and restarting. */
 
-import { checksNames } from '../../../api/allowed-names.ts';
+import { supportsAllowedHostnames } from '../../../api/allowed-names.ts';
 import {
   CLIENT_CA_FILE,
   CLIENT_TLS_MOUNT,
@@ -24,10 +24,10 @@ import {
   type EtcdPeer,
   etcdConfigFile,
   etcdMinor,
-  everyAddress,
+  listenURL,
   lockedConfig,
 } from './etcd-config.ts';
-import { uncheckedInPeers } from './old-peers.ts';
+import { skippedPeerChecks } from './old-peers.ts';
 
 export type MemberConfig = {
   readonly text: string;
@@ -40,20 +40,20 @@ const clientScheme = ({ member }: Slot): Scheme => (member.spec.tls?.client === 
 export const peerScheme = ({ member }: Slot): Scheme => (member.spec.tls?.peer === undefined ? 'http' : 'https');
 
 /** The CAs that a member must trust if it starts now. */
-export const trustOf = (s: ClusterState, { member }: Slot): Trust | undefined => {
+export const desiredTrust = (s: ClusterState, { member }: Slot): Trust | undefined => {
   const { client, peer } = member.spec.tls ?? {};
   const trust = {
     ...(client?.mutual === true ? { client: s.trust.client } : {}),
-    ...(peer === undefined ? {} : { peer: s.trust.peer, ...present({ unchecked: uncheckedInPeers(s) }) }),
+    ...(peer === undefined ? {} : { peer: s.trust.peer, ...present({ unchecked: skippedPeerChecks(s) }) }),
   };
   return Object.keys(trust).length === 0 ? undefined : trust;
 };
 
-const transport = (mount: string, authorities: string | undefined): NonNullable<EtcdConfig['clientTls']> => ({
+const transport = (mount: string, caFile: string | undefined): NonNullable<EtcdConfig['clientTls']> => ({
   certFile: `${mount}/tls.crt`,
   keyFile: `${mount}/tls.key`,
-  ...(authorities === undefined ? {} : { trustedCAFile: `${CONFIG_MOUNT}/${authorities}` }),
-  clientCertAuth: authorities !== undefined,
+  ...(caFile === undefined ? {} : { trustedCAFile: `${CONFIG_MOUNT}/${caFile}` }),
+  clientCertAuth: caFile !== undefined,
 });
 
 /**
@@ -61,14 +61,14 @@ const transport = (mount: string, authorities: string | undefined): NonNullable<
  * own cluster's name. The controller never hands out a peer certificate without that name.
  */
 const peerTransport = (s: ClusterState, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
-  const unchecked = uncheckedInPeers(s);
+  const unchecked = skippedPeerChecks(s);
   if (unchecked === 'everything') return { peerTls: transport(PEER_TLS_MOUNT, undefined), trustsAnyPeer: true };
   const peerTls = transport(PEER_TLS_MOUNT, PEER_CA_FILE);
-  if (unchecked === 'name' || !checksNames(member.spec.version)) return { peerTls };
+  if (unchecked === 'name' || !supportsAllowedHostnames(member.spec.version)) return { peerTls };
   return { peerTls: { ...peerTls, allowedName: peersName(s.observed.cluster, s.observed.namespace) } };
 };
 
-const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
+const baseConfig = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
   const { namespace, cluster } = s.observed;
   const name = incarnationName(slot.member.name, incarnation);
   const { tls } = slot.member.spec;
@@ -80,9 +80,9 @@ const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor
     peerURL: peerURL(cluster, namespace, name, peerScheme(slot)),
     clientURL: clientURL(cluster, namespace, name, clientScheme(slot)),
     listen: {
-      peer: everyAddress(PORTS.peer, peerScheme(slot)),
-      client: everyAddress(PORTS.client, clientScheme(slot)),
-      metrics: everyAddress(PORTS.metrics),
+      peer: listenURL(PORTS.peer, peerScheme(slot)),
+      client: listenURL(PORTS.client, clientScheme(slot)),
+      metrics: listenURL(PORTS.metrics),
     },
     initialCluster: [],
     initialClusterState: 'existing',
@@ -98,17 +98,17 @@ const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor
 };
 
 /** The configuration with its trusted CAs, or undefined if the etcd version is not supported. */
-const forMinor = (s: ClusterState, slot: Slot, make: (minor: EtcdMinor) => EtcdConfig): MemberConfig | undefined => {
+const forMinor = (s: ClusterState, slot: Slot, build: (minor: EtcdMinor) => EtcdConfig): MemberConfig | undefined => {
   const minor = etcdMinor(slot.member.spec.version);
   if (minor === undefined) return undefined;
-  const config = make(minor);
-  return { text: etcdConfigFile(config), initialState: config.initialClusterState, trust: trustOf(s, slot) };
+  const config = build(minor);
+  return { text: etcdConfigFile(config), initialState: config.initialClusterState, trust: desiredTrust(s, slot) };
 };
 
 /** The configuration for the first start of a new cluster: `new`, with the members of the recorded attempt. */
 export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => ({
-    ...base(s, slot, incarnation, minor),
+    ...baseConfig(s, slot, incarnation, minor),
     initialClusterState: 'new',
     initialCluster: (s.quorum?.status.bootstrap?.members ?? []).map((member): EtcdPeer => {
       const name = incarnationName(member.name, member.incarnation);
@@ -118,15 +118,18 @@ export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string
   }));
 
 /** The configuration for every start after the first. */
-export const settledConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
-  forMinor(s, slot, (minor) => lockedConfig(base(s, slot, incarnation, minor)));
+export const restartConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
+  forMinor(s, slot, (minor) => lockedConfig(baseConfig(s, slot, incarnation, minor)));
 
 /**
  * The configuration for a start after a full outage: locked, and without the initial corruption check, because no peer
  * is serving and members that start together would only wait for each other. Later starts get the check again.
  */
-export const blackoutConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
-  forMinor(s, slot, (minor) => ({ ...lockedConfig(base(s, slot, incarnation, minor)), initialCorruptCheck: false }));
+export const coldStartConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
+  forMinor(s, slot, (minor) => ({
+    ...lockedConfig(baseConfig(s, slot, incarnation, minor)),
+    initialCorruptCheck: false,
+  }));
 
 /**
  * The configuration for a member that joins a cluster: `existing`, with the current member list. Undefined without a
@@ -144,7 +147,7 @@ export const joiningConfig = (s: ClusterState, slot: Slot, incarnation: string):
       peers.push({ name: peer, peerURL: url });
     }
   }
-  return forMinor(s, slot, (minor) => ({ ...base(s, slot, incarnation, minor), initialCluster: peers }));
+  return forMinor(s, slot, (minor) => ({ ...baseConfig(s, slot, incarnation, minor), initialCluster: peers }));
 };
 
 /**
@@ -161,7 +164,7 @@ export const nextConfig = (s: ClusterState, slot: Slot, incarnation: string): Me
   if (!started && entry.known && entry.value !== undefined && entry.value.clientURLs.length === 0) {
     return joiningConfig(s, slot, incarnation);
   }
-  return settledConfig(s, slot, incarnation);
+  return restartConfig(s, slot, incarnation);
 };
 
 const line = (key: string): RegExp => new RegExp(`^${key}: .*$`, 'm');
@@ -174,7 +177,7 @@ export const advertisedPeerURL = (text: string): string | undefined =>
  * Locks an existing configuration without changing anything else. This is for a Pod whose spec has changed: its etcd
  * may run another minor version than the spec, and invalid new options must not leave the member unlocked.
  */
-export const relocked = (s: ClusterState, text: string, name: string): string => {
+export const lockConfigText = (s: ClusterState, text: string, name: string): string => {
   const list = `${name}=${advertisedPeerURL(text) ?? peerURL(s.observed.cluster, s.observed.namespace, name)}`;
   return text
     .replace(line('initial-cluster'), () => `initial-cluster: ${JSON.stringify(list)}`)

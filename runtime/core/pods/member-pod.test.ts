@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { memberSpec, SHAPE } from '../../../test/scenarios/notation.ts';
+import { DEFAULT_SHAPE, memberSpec } from '../../../test/scenarios/notation.ts';
 import { controlledBy, type Incarnation, incarnationRefs, memberPod, memberVolume } from './member-pod.ts';
 
-const spec = memberSpec(SHAPE);
+const spec = memberSpec(DEFAULT_SHAPE);
 const of: Incarnation = {
   namespace: 'team-a',
   member: 'demo-1',
@@ -24,7 +24,7 @@ const of: Incarnation = {
   config: 'name: "demo-1-k3x9p"\n',
   clusterUID: 'claim-1',
 };
-const inMemory: Incarnation = { ...of, spec: memberSpec({ ...SHAPE, medium: 'Memory' }) };
+const inMemory: Incarnation = { ...of, spec: memberSpec({ ...DEFAULT_SHAPE, medium: 'Memory' }) };
 
 describe('the Pod of an incarnation', () => {
   const pod = memberPod(of);

@@ -10,13 +10,13 @@ import {
   CONFIG_VOLUME,
   DATA_VOLUME,
   incarnationName,
-  inUseName,
+  inUseSecretName,
   LABELS,
   PEER_CA_FILE,
   PEER_TLS_VOLUME,
 } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { oneSpelling } from '../../../api/quantity.ts';
+import { canonicalQuantity } from '../../../api/quantity.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { metadataRecord } from './template-metadata.ts';
 
@@ -83,7 +83,7 @@ export const memberPod = (of: Incarnation): Pod => {
       hostname: name,
       ...(of.fill === undefined ? {} : { initContainers: [...(pod.initContainers ?? []), ...of.fill.steps] }),
       volumes: [
-        ...(pod.volumes ?? []).map(mountingTrust(of.trust)).map(mountingInUse(spec.clusterName)),
+        ...(pod.volumes ?? []).map(mountTrust(of.trust)).map(mountCertificateCopy(spec.clusterName)),
         ...claimed,
         ...(of.fill?.volumes ?? []),
       ],
@@ -95,7 +95,7 @@ export const memberPod = (of: Incarnation): Pod => {
  * Mounts the trusted CAs as files next to the configuration. The controller decides which CAs a member trusts, so they
  * are not part of the template.
  */
-const mountingTrust =
+const mountTrust =
   (trust: Trust | undefined) =>
   (volume: Volume): Volume => {
     const files = [
@@ -118,13 +118,13 @@ const mountingTrust =
  * that other members do not trust yet. This is not done in the template, because changing the template would restart
  * all members.
  */
-const mountingInUse =
+const mountCertificateCopy =
   (cluster: string) =>
   (volume: Volume): Volume => {
     const purpose = volume.name === CLIENT_TLS_VOLUME ? 'server' : volume.name === PEER_TLS_VOLUME ? 'peer' : undefined;
     return purpose === undefined || volume.secret === undefined
       ? volume
-      : { ...volume, secret: { ...volume.secret, secretName: inUseName(cluster, purpose) } };
+      : { ...volume, secret: { ...volume.secret, secretName: inUseSecretName(cluster, purpose) } };
   };
 
 /**
@@ -134,16 +134,16 @@ const mountingInUse =
 export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | undefined => {
   if (volumeClaimTemplate === undefined) return undefined;
   const { storageClassName = null, resources } = volumeClaimTemplate.spec;
-  return JSON.stringify([storageClassName, oneSpelling(resources?.requests?.storage ?? '')]);
+  return JSON.stringify([storageClassName, canonicalQuantity(resources?.requests?.storage ?? '')]);
 };
 
-export type VolumeOf = Pick<Incarnation, 'namespace' | 'member' | 'spec' | 'token' | 'clusterUID'>;
+export type VolumeInput = Pick<Incarnation, 'namespace' | 'member' | 'spec' | 'token' | 'clusterUID'>;
 
 /**
  * Builds the volume, or returns undefined for an in-memory member. It has no owner, so that only the controller deletes
  * it, never the garbage collector.
  */
-export const memberVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => {
+export const memberVolume = (of: VolumeInput): PersistentVolumeClaim | undefined => {
   const template = of.spec.volumeClaimTemplate;
   if (template === undefined) return undefined;
   const { metadata, spec } = template;

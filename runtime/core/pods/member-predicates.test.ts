@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { known } from '../cluster/fact.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
-import { refusedBesideOld } from './member-predicates.ts';
+import { checkOldMemberVersions } from './member-predicates.ts';
 
 /**
  * The step that blocks a new 3.6.16 member from joining a takeover, given the versions of the old and joined members.
@@ -14,7 +14,7 @@ const refusal = (old: string, ...joined: readonly string[]) => {
     observed: { oldMembers: known([{ etcd: known({ memberId: 'a1', clusterId: 'c1', version: old }) }]) },
     occupied: joined.map((version) => ({ pod: { etcd: known({ version }) } })),
   } as unknown as ClusterState;
-  return refusedBesideOld(s, { member: { spec: { version: '3.6.16' } } } as Slot)?.do;
+  return checkOldMemberVersions(s, { member: { spec: { version: '3.6.16' } } } as Slot)?.do;
 };
 
 describe('a takeover by members of the next minor version', () => {

@@ -6,9 +6,9 @@
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { minorOf, upgradeRefusal } from '../../../api/upgrade-path.ts';
+import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
 import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { answersOfOld, isHealthy, oldMembersIn } from '../cluster/old-members.ts';
+import { isHealthy, listedOldMembers, oldMemberStatuses } from '../cluster/old-members.ts';
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
@@ -18,7 +18,7 @@ import type { MemberConfig } from './member-config.ts';
 export const isTerminal = (pod: ObservedPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
 
 /** Whether the slot has a Pod or volume, which would be leaked if the EtcdMember were deleted without a finalizer. */
-export const isStanding = ({ pod, volume }: Slot): boolean => pod !== undefined || volume !== undefined;
+export const hasPodOrVolume = ({ pod, volume }: Slot): boolean => pod !== undefined || volume !== undefined;
 
 export const allPods = (s: ClusterState): readonly ObservedPod[] => s.slots.flatMap(({ member }) => member.pods);
 
@@ -59,7 +59,7 @@ export const refusalRemedy = (member: string, isOnlyMember = false): string => {
  * Waits because etcd rejects additions while a voter is unreachable. A voter whose data was rejected stays down until
  * the user intervenes, so the message then includes the advice.
  */
-export const untilTheyVote = (what: string, unhealthy: readonly Slot[]): Step => {
+export const waitForVoters = (what: string, unhealthy: readonly Slot[]): Step => {
   const message = `${what} once ${unhealthy.map(({ member }) => member.name).join(', ')} can vote`;
   const refused = unhealthy.find(isRefused);
   const reason = refused === undefined ? undefined : refusalOf(refused);
@@ -77,7 +77,7 @@ export const isPodless = ({ pod }: Slot): boolean => pod === undefined || isTerm
 const isVolumeless = ({ volume }: Slot): boolean => volume === undefined || volume.deleting;
 
 /** Whether the slot has lost its data, which is on its volume or, for an in-memory member, in its Pod. */
-export const isDataless = (slot: Slot): boolean =>
+export const hasLostData = (slot: Slot): boolean =>
   slot.volatile
     ? isPodless(slot) || isStranded(slot)
     : (slot.pod === undefined || isStranded(slot)) && isVolumeless(slot);
@@ -90,11 +90,11 @@ const isStranded = (slot: Slot): boolean =>
  * Whether the volume was deleted and exists only as long as its Pod. A terminated Pod also keeps it, but no new Pod can
  * start on such a volume.
  */
-export const livesOnlyIn = ({ pod, volume }: Slot): boolean =>
+export const isVolumeHeldByPod = ({ pod, volume }: Slot): boolean =>
   pod !== undefined && !pod.deleting && volume?.deleting === true;
 
 /** Whether the identity was verified for the current container start. */
-export const isProvenStart = ({ container, verifiedContainer }: ObservedPod): boolean =>
+export const isVerifiedStart = ({ container, verifiedContainer }: ObservedPod): boolean =>
   container.state === 'running' && container.id !== undefined && container.id === verifiedContainer;
 
 /**
@@ -112,7 +112,7 @@ const etcdLists = ({ observed }: ClusterState, { pods, volumes }: ObservedMember
       .map(({ etcd }) => (etcd.known && etcd.value.clusterId === clusterId ? etcd.value.memberId : undefined)),
   ];
   return [...pods, ...volumes]
-    .filter((thing) => thing.incarnation === incarnation)
+    .filter((object) => object.incarnation === incarnation)
     .some(({ name: own }) =>
       members.some(
         ({ id, name, peerURLs }) => name === own || hasPeerURL(peerURLs, cluster, namespace, own) || ids.includes(id),
@@ -123,24 +123,26 @@ const etcdLists = ({ observed }: ClusterState, { pods, volumes }: ObservedMember
 /**
  * Whether a volume is annotated with another cluster's ID, so that this member list cannot show whether it is in use.
  */
-const isOfAnother = ({ clusterID }: ClusterState, thing: ObservedPod | ObservedVolume): boolean =>
-  'clusterID' in thing && thing.clusterID !== undefined && clusterID !== undefined && thing.clusterID !== clusterID;
+const belongsToOtherCluster = ({ clusterID }: ClusterState, object: ObservedPod | ObservedVolume): boolean =>
+  'clusterID' in object && object.clusterID !== undefined && clusterID !== undefined && object.clusterID !== clusterID;
 
 /** The Pods or volumes of a slot that etcd no longer lists and that are not being deleted yet. */
 export const leftovers = <T extends ObservedPod | ObservedVolume>(
   s: ClusterState,
   member: ObservedMember,
-  things: readonly T[],
+  objects: readonly T[],
 ): T[] =>
-  things.filter((thing) => !thing.deleting && !isOfAnother(s, thing) && !etcdLists(s, member, thing.incarnation));
+  objects.filter(
+    (object) => !object.deleting && !belongsToOtherCluster(s, object) && !etcdLists(s, member, object.incarnation),
+  );
 
 /** Whether the voters still have a healthy majority after `leaving` is gone. One or two remaining voters must all be healthy. */
-export const safeWithout = (s: ClusterState, leaving: string | undefined): boolean => {
+export const hasQuorumWithout = (s: ClusterState, leaving: string | undefined): boolean => {
   if (!s.observed.membership.known) return false;
   const voters = s.observed.membership.value.members.filter(({ isLearner }) => !isLearner);
-  const staying = voters.filter(({ id }) => id !== leaving);
-  const healthy = staying.filter(({ id }) => isHealthy(s, id));
-  return staying.length > 0 && healthy.length >= majority(staying.length);
+  const remaining = voters.filter(({ id }) => id !== leaving);
+  const healthy = remaining.filter(({ id }) => isHealthy(s, id));
+  return remaining.length > 0 && healthy.length >= majority(remaining.length);
 };
 
 /** The first slot that can take a new member. */
@@ -176,7 +178,7 @@ export const isUnwanted = (s: ClusterState, { member }: Slot): boolean =>
   !member.deleting &&
   [...member.pods, ...member.volumes].every(({ deleting }) => deleting);
 
-export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
+export const checkMemberSpecs = (slots: readonly Slot[]): Step | undefined => {
   for (const { member } of slots) {
     if (etcdMinor(member.spec.version) === undefined) {
       return {
@@ -194,8 +196,8 @@ export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
 /**
  * Waits while an old member of a takeover is unavailable. etcd would reject the addition without naming that member.
  */
-export const untilOldMembersAnswer = (s: ClusterState): Step | undefined => {
-  const away = oldMembersIn(s).find(({ id }) => !isHealthy(s, id));
+export const waitForOldMembers = (s: ClusterState): Step | undefined => {
+  const away = listedOldMembers(s).find(({ id }) => !isHealthy(s, id));
   return away === undefined
     ? undefined
     : wait(
@@ -206,16 +208,16 @@ export const untilOldMembersAnswer = (s: ClusterState): Step | undefined => {
 };
 
 /** Blocks a member whose version is so high that it would crash the old members of a takeover. */
-export const refusedBesideOld = (s: ClusterState, { member }: Slot): Step | undefined => {
+export const checkOldMemberVersions = (s: ClusterState, { member }: Slot): Step | undefined => {
   const { version } = member.spec;
   // Once a member of the desired minor version has joined, the upgrade is under way and must be finished.
   const hasJoined = s.occupied.some(
     ({ pod }) => pod?.etcd.known === true && minorOf(pod.etcd.value.version) === minorOf(version),
   );
-  const [message] = answersOfOld(s).flatMap(({ answer }) =>
+  const [message] = oldMemberStatuses(s).flatMap(({ answer }) =>
     answer === undefined
       ? []
-      : (upgradeRefusal(hasJoined ? `${answer.version}-${version}` : answer.version, version) ?? []),
+      : (validateVersionChange(hasJoined ? `${answer.version}-${version}` : answer.version, version) ?? []),
   );
   return message === undefined ? undefined : { do: 'AskHuman', reason: 'UpgradeRefused', message };
 };
@@ -224,7 +226,7 @@ export const placement = (
   slot: Slot,
   incarnation: string,
   config: MemberConfig,
-  makeVolume: boolean,
+  createVolume: boolean,
   fill?: MemoryFill,
 ): Placement => ({
   member: named(slot.member),
@@ -232,6 +234,6 @@ export const placement = (
   config: config.text,
   ...present({ trust: config.trust }),
   initialState: config.initialState,
-  makeVolume,
+  createVolume,
   ...present({ fill }),
 });

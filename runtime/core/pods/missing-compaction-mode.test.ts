@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
-import { restartPart } from '../../../api/restart-part.ts';
+import { restartRelevantSpec } from '../../../api/restart-part.ts';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { plan } from '../plan.ts';
 
@@ -38,7 +38,7 @@ describe('a member of etcd 3.5 without a compaction mode', () => {
   test('restarts when a number of hours is rewritten as a duration, as docs/guides/upgrading-etcd.md advises', () => {
     const template = { metadata: {}, spec: { containers: [] } };
     const part = (options: EtcdMemberOptions) =>
-      restartPart({ version: '3.5.35', options, template } as unknown as EtcdMemberSpec);
+      restartRelevantSpec({ version: '3.5.35', options, template } as unknown as EtcdMemberSpec);
     assert.notDeepEqual(part({ autoCompactionRetention: '1h' }), part({ autoCompactionRetention: '1' }));
   });
 });

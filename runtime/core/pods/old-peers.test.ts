@@ -4,9 +4,9 @@ import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import { type ClusterState, classify } from '../cluster/state.ts';
 import type { Trust } from '../cluster/trust.ts';
-import { uncheckedInPeers } from './old-peers.ts';
+import { skippedPeerChecks } from './old-peers.ts';
 
-type StepContext = {
+type Setup = {
   readonly old: number | 'unrecorded';
   readonly peerAutoTLS?: boolean;
   /** The value in the spec when the takeover began. */
@@ -14,7 +14,7 @@ type StepContext = {
   readonly inPod?: Trust['unchecked'];
 };
 
-const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: StepContext): ClusterState => {
+const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: Setup): ClusterState => {
   const observed = parseObserved(
     'formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running',
   );
@@ -44,7 +44,7 @@ const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }
 };
 
 describe('the peer checks that a new member skips', () => {
-  const table: readonly (readonly [string, StepContext, Trust['unchecked']])[] = [
+  const table: readonly (readonly [string, Setup, Trust['unchecked']])[] = [
     ['are the name check while there are old members', { old: 1 }, 'name'],
     ['are all checks with auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
     ['are not extended by a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
@@ -54,5 +54,5 @@ describe('the peer checks that a new member skips', () => {
     ['are none once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
   ];
   for (const [name, setup, expected] of table)
-    it(name, () => assert.equal(uncheckedInPeers(clusterState(setup)), expected));
+    it(name, () => assert.equal(skippedPeerChecks(clusterState(setup)), expected));
 });

@@ -3,24 +3,24 @@ import { knownOr } from '../cluster/fact.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Trust } from '../cluster/trust.ts';
-import { unknownMembersIn } from '../cluster/unknown-members.ts';
+import { findUnknownMembers } from '../cluster/unknown-members.ts';
 
 /**
  * A member enables all checks only after the old members have left, whereas their Pods may stay in their Service much
  * longer.
  */
-const hasEnded = (s: ClusterState): boolean =>
+const hasTakeoverEnded = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => pod?.trust?.peer !== undefined && pod.trust.unchecked === undefined);
 
 /** The takeover record is lost if the EtcdQuorum is deleted, but the quorum may still depend on the old members. */
 const mayHaveUnrecorded = (s: ClusterState): boolean =>
   s.quorum?.status.takingOver === undefined &&
-  !hasEnded(s) &&
+  !hasTakeoverEnded(s) &&
   knownOr(s.observed.oldMembers, []).length > 0 &&
-  (!s.observed.membership.known || unknownMembersIn(s).length > 0);
+  (!s.observed.membership.known || findUnknownMembers(s).length > 0);
 
 /** The certificates of old members lack this cluster's name and, with `--peer-auto-tls`, are self-signed. */
-export const uncheckedInPeers = (s: ClusterState): Trust['unchecked'] => {
+export const skippedPeerChecks = (s: ClusterState): Trust['unchecked'] => {
   if (!hasOldMembers(s) && !mayHaveUnrecorded(s)) return undefined;
   // A user who rolls back may remove all of spec.takeover, but the new members need the old ones until they have left.
   const isInUse = s.occupied.some(({ pod }) => pod?.trust?.unchecked === 'everything');

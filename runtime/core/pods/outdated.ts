@@ -14,5 +14,5 @@ export const isOutdated = ({ pod, member }: Slot): boolean =>
  * Whether only another container of its outdated Pod keeps the member from serving. The pending change may fix that
  * container, so a rollout that waited for the member would deadlock.
  */
-export const awaitsCorrection = (slot: Slot): boolean =>
+export const needsRolloutToServe = (slot: Slot): boolean =>
   slot.pod?.unreadyOther !== undefined && slot.pod.container.ready && isOutdated(slot);

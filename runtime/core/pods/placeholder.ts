@@ -1,14 +1,21 @@
 /** The objects for provisioning a volume ahead of its member: the PersistentVolumeClaim and a placeholder Pod. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, DATA_VOLUME, incarnationName, LABELS, nameEnding, PLACEHOLDER_ROLE } from '../../../api/names.ts';
+import {
+  ANNOTATIONS,
+  DATA_VOLUME,
+  incarnationName,
+  LABELS,
+  PLACEHOLDER_ROLE,
+  withNameSuffix,
+} from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { memberVolume, type VolumeOf } from './member-pod.ts';
+import { memberVolume, type VolumeInput } from './member-pod.ts';
 
 /** The values of the `made-early` annotation before and after the volume is assigned to a member. */
 export const UNUSED = 'unused';
 export const USED = 'used';
 
-export const earlyVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => {
+export const earlyVolume = (of: VolumeInput): PersistentVolumeClaim | undefined => {
   const volume = memberVolume(of);
   if (volume === undefined) return undefined;
   const annotations = { ...volume.metadata?.annotations, [ANNOTATIONS.madeEarly]: UNUSED };
@@ -20,7 +27,7 @@ export const earlyVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => 
  * labels, constraints and requests, so the chosen node suits the member. If it starts at all, it prints etcd's version
  * and exits.
  */
-export const placeholderPod = (of: VolumeOf): Pod => {
+export const placeholderPod = (of: VolumeInput): Pod => {
   const { metadata, spec } = of.spec.template;
   // With the member's priority, the scheduler would preempt other Pods for a member that may never be added.
   const { priorityClassName: _priority, initContainers: _steps, containers, ...constraints } = spec;
@@ -29,7 +36,7 @@ export const placeholderPod = (of: VolumeOf): Pod => {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      name: nameEnding(claimName, `-${PLACEHOLDER_ROLE}`),
+      name: withNameSuffix(claimName, `-${PLACEHOLDER_ROLE}`),
       namespace: of.namespace,
       labels: {
         ...metadata.labels,

@@ -3,10 +3,10 @@ import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes
 import type { EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { matchesSelector, meetsRequirement, type Requirement, requirementsOf } from '../../../api/selectors.ts';
+import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
 
 /** Whether a node label names a zone or region, in which an autoscaler may add nodes at any time. */
-export const isAreaKey = (key: string): boolean => /zone|region/i.test(key);
+export const isTopologyKey = (key: string): boolean => /zone|region/i.test(key);
 
 /** The nodes that match the node affinity of a PersistentVolume. */
 export type VolumeNodes = {
@@ -31,7 +31,7 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
   const meets = (labels: Readonly<Record<string, string>>, requirements: readonly Requirement[] = []): boolean =>
     requirements.every((requirement) => !counts(requirement.key) || meetsRequirement(labels, requirement));
   const { labels = {}, name = '' } = metadata ?? {};
-  if (!meets(labels, requirementsOf({ matchLabels: pod.nodeSelector }))) return 'nodeSelector';
+  if (!meets(labels, toRequirements({ matchLabels: pod.nodeSelector }))) return 'nodeSelector';
   const terms = pod.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
   const isAllowed = terms?.some(
     ({ matchExpressions, matchFields }) =>
@@ -48,16 +48,16 @@ export const placementConflict = (pod: PodSpec, { nodes, isArea }: VolumeNodes):
   const [first, second] = nodes;
   if (first === undefined) return undefined;
   if (isArea || second !== undefined) {
-    const fields = nodes.map((node) => excludingField(pod, node, isAreaKey));
+    const fields = nodes.map((node) => excludingField(pod, node, isTopologyKey));
     return fields.includes(undefined) ? undefined : `is in a zone that the ${fields[0]} of the Pod excludes`;
   }
-  const place = `is on node ${first.metadata?.name}`;
+  const location = `is on node ${first.metadata?.name}`;
   const field = excludingField(pod, first, () => true);
-  if (field !== undefined) return `${place}, which the ${field} of the Pod excludes`;
+  if (field !== undefined) return `${location}, which the ${field} of the Pod excludes`;
   const taint = first.spec?.taints?.find(
     (one) => one.effect !== 'PreferNoSchedule' && !isTransient(one) && !isTolerated(pod, one),
   );
-  return taint === undefined ? undefined : `${place}, whose taint ${taint.key} the Pod does not tolerate`;
+  return taint === undefined ? undefined : `${location}, whose taint ${taint.key} the Pod does not tolerate`;
 };
 
 /**

@@ -4,7 +4,7 @@ import { ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { restartPart } from '../../../api/restart-part.ts';
+import { restartRelevantSpec } from '../../../api/restart-part.ts';
 import { metadataPatch, metadataRecord } from './template-metadata.ts';
 
 describe('metadata that changes in place', () => {
@@ -37,7 +37,7 @@ describe('metadata that changes in place', () => {
 
 describe('the restart hash', () => {
   const spec = (more: { memory?: string; options?: EtcdMemberSpec['options']; labels?: Record<string, string> }) =>
-    restartPart({
+    restartRelevantSpec({
       clusterName: 'demo',
       version: '3.6.16',
       storage: { medium: '', retention: 'Delete' },
@@ -55,7 +55,7 @@ describe('the restart hash', () => {
 
   test('ignores an option that is set to its default', () => {
     const explicit = Object.fromEntries(
-      Object.entries<EtcdOption>(ETCD_OPTIONS).map(([name, { sameAsAbsent }]) => [name, sameAsAbsent]),
+      Object.entries<EtcdOption>(ETCD_OPTIONS).map(([name, { defaultValue }]) => [name, defaultValue]),
     );
     assert.deepEqual(spec({ options: explicit }), spec({}));
   });

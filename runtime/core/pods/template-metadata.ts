@@ -2,27 +2,27 @@
 
 import { ANNOTATIONS, GROUP, LABELS } from '../../../api/names.ts';
 
-type Text = Readonly<Record<string, string>>;
-export type Metadata = { readonly labels?: Text | undefined; readonly annotations?: Text | undefined };
+type StringMap = Readonly<Record<string, string>>;
+export type Metadata = { readonly labels?: StringMap | undefined; readonly annotations?: StringMap | undefined };
 
-const sorted = (map: Text | undefined): Text =>
+const sorted = (map: StringMap | undefined): StringMap =>
   Object.fromEntries(Object.entries(map ?? {}).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
 /**
  * Whether only the controller may set this key. These keys open a verified Pod to clients, which no template may do.
  */
-const isOwn = (key: string): boolean => key === LABELS.role || key === ANNOTATIONS.verifiedContainer;
-const without = (map: Text | undefined): Text =>
-  Object.fromEntries(Object.entries(sorted(map)).filter(([key]) => !isOwn(key)));
+const isReservedKey = (key: string): boolean => key === LABELS.role || key === ANNOTATIONS.verifiedContainer;
+const withoutReservedKeys = (map: StringMap | undefined): StringMap =>
+  Object.fromEntries(Object.entries(sorted(map)).filter(([key]) => !isReservedKey(key)));
 
 /**
  * A canonical record of the metadata from the spec, which is stored on the object. Without it, a label that was removed
  * from the spec could not be distinguished from one that the user set directly.
  */
 export const metadataRecord = ({ labels, annotations }: Metadata): string =>
-  JSON.stringify({ labels: without(labels), annotations: without(annotations) });
+  JSON.stringify({ labels: withoutReservedKeys(labels), annotations: withoutReservedKeys(annotations) });
 
-const keysOf = (
+const parseRecordedKeys = (
   record: string | undefined,
 ): { readonly labels: readonly string[]; readonly annotations: readonly string[] } => {
   try {
@@ -40,7 +40,7 @@ type Patch = Readonly<Record<string, string | null>>;
  * Removes the keys that came from an earlier template and are not in this one. The operator's own keys are never
  * removed.
  */
-const difference = (before: readonly string[], now: Text): Patch => ({
+const difference = (before: readonly string[], now: StringMap): Patch => ({
   ...Object.fromEntries(
     before.filter((key) => !(key in now) && !key.startsWith(`${GROUP}/`)).map((key): [string, null] => [key, null]),
   ),
@@ -52,11 +52,11 @@ export const metadataPatch = (
   record: string | undefined,
   wanted: Metadata,
 ): { readonly labels: Patch; readonly annotations: Patch } => {
-  const before = keysOf(record);
+  const before = parseRecordedKeys(record);
   return {
-    labels: difference(before.labels, without(wanted.labels)),
+    labels: difference(before.labels, withoutReservedKeys(wanted.labels)),
     annotations: {
-      ...difference(before.annotations, without(wanted.annotations)),
+      ...difference(before.annotations, withoutReservedKeys(wanted.annotations)),
       [ANNOTATIONS.metadata]: metadataRecord(wanted),
     },
   };

@@ -6,10 +6,10 @@ import type { Instant } from '../cluster/fact.ts';
 export type PolicyCounts = Required<EtcdPolicyStatus>;
 
 /** Time allowed for Crossplane to evaluate the existing clusters against a new policy. */
-const COMPARED_AFTER_MS = 60_000;
+const EVALUATION_GRACE_MS = 60_000;
 
 /** Whether the functions could read the policies when they last ran for this cluster. */
-const isCompared = ({ status }: Pick<EtcdCluster, 'status'>): boolean =>
+const isEvaluated = ({ status }: Pick<EtcdCluster, 'status'>): boolean =>
   status?.conditions?.some(({ type, status: value }) => type === 'PolicyCompliant' && value !== 'Unknown') === true;
 
 /**
@@ -23,11 +23,11 @@ export const countClusters = (
   now: Instant,
 ): PolicyCounts | undefined => {
   const { name = '', creationTimestamp } = metadata;
-  if (creationTimestamp !== undefined && now - Date.parse(creationTimestamp) < COMPARED_AFTER_MS) return undefined;
-  const compared = clusters.filter(isCompared);
-  if (compared.length === 0 && clusters.length > 0) return undefined;
-  const count = (concerns: (policy: NonNullable<EtcdCluster['status']>['policy']) => boolean): number =>
-    compared.filter(({ status }) => concerns(status?.policy)).length;
+  if (creationTimestamp !== undefined && now - Date.parse(creationTimestamp) < EVALUATION_GRACE_MS) return undefined;
+  const evaluated = clusters.filter(isEvaluated);
+  if (evaluated.length === 0 && clusters.length > 0) return undefined;
+  const count = (matches: (policy: NonNullable<EtcdCluster['status']>['policy']) => boolean): number =>
+    evaluated.filter(({ status }) => matches(status?.policy)).length;
   return {
     matched: count((policy) => policy?.matched?.includes(name) === true),
     violating: count((policy) => Object.hasOwn(policy?.violations ?? {}, name)),

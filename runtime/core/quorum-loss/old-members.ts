@@ -3,7 +3,7 @@
  * recovery from the new members they could come back and accept writes as a second cluster. No recovery therefore
  * starts until the old members are gone.
  */
-import { answersOfOld, mayOldMembersRun } from '../cluster/old-members.ts';
+import { mayOldMembersRun, oldMemberStatuses } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
 import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -11,9 +11,9 @@ import type { Step } from '../cluster/steps.ts';
 export const OLD_MEMBERS_FIRST =
   'restart the old members of the takeover, because they may have the latest data. If they are permanently lost, delete their StatefulSet and Pods but keep spec.takeover, and this message will then explain how to recover without them';
 
-const wayOut = (s: Unlisted, silent: readonly string[]): string => {
+const suggestRemedy = (s: Unlisted, unreachable: readonly string[]): string => {
   if (s.occupied.length === 0) return 'restart the old members, because no new member has their data yet';
-  return answersOfOld(s).some(({ name }) => silent.includes(name))
+  return oldMemberStatuses(s).some(({ name }) => unreachable.includes(name))
     ? OLD_MEMBERS_FIRST
     : 'the old members have all the data, but need the missing voters to serve it';
 };
@@ -22,21 +22,21 @@ const wayOut = (s: Unlisted, silent: readonly string[]): string => {
  * Applies if fewer than a majority of the old and new members have a leader, and the old members may still be running.
  */
 export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
-  const old = answersOfOld(s);
+  const old = oldMemberStatuses(s);
   if (old.length === 0 || (s.occupied.length > 0 && !mayOldMembersRun(s))) return undefined;
   const own = s.occupied.map(({ member: { name }, pod }) => ({
     name,
     answer: pod?.etcd.known === true ? pod.etcd.value : undefined,
   }));
   const all = [...own, ...old];
-  const led = all.filter(({ answer }) => answer?.leaderId !== undefined).length;
-  if (led >= majority(all.length)) return undefined;
-  const silent = all.filter(({ answer }) => answer === undefined).map(({ name }) => name);
+  const withLeader = all.filter(({ answer }) => answer?.leaderId !== undefined).length;
+  if (withLeader >= majority(all.length)) return undefined;
+  const unreachable = all.filter(({ answer }) => answer === undefined).map(({ name }) => name);
   return wait(
     'QuorumLost',
-    silent.length === 0
-      ? `all ${all.length} old and new members respond, but only ${led} have a leader`
-      : `${all.length - silent.length} of ${all.length} old and new members respond; missing: ${silent.join(', ')}; ${wayOut(s, silent)}`,
+    unreachable.length === 0
+      ? `all ${all.length} old and new members respond, but only ${withLeader} have a leader`
+      : `${all.length - unreachable.length} of ${all.length} old and new members respond; missing: ${unreachable.join(', ')}; ${suggestRemedy(s, unreachable)}`,
     RETRY_MS,
   );
 };

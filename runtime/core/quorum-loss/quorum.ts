@@ -1,7 +1,7 @@
 /** Rules for clusters without quorum, and for the PodDisruptionBudget that protects quorum from evictions. */
 
 import { incarnationName } from '../../../api/names.ts';
-import { foreignSaid } from '../bootstrap/foreign-members.ts';
+import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import {
@@ -14,19 +14,25 @@ import {
 } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
-import { allPods, allVolumes, isDataless, refusedSpec } from '../pods/member-predicates.ts';
+import { allPods, allVolumes, checkMemberSpecs, hasLostData } from '../pods/member-predicates.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
-import { type Consent, consentOf } from './consent.ts';
+import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
 import { lostWithOldMembers } from './old-members.ts';
-import { advice, adviceOnCopy, adviceOnPlace, joinAdvice, whatIsLeft } from './recovery-options.ts';
-import { lastSeenOf } from './survivors.ts';
+import {
+  adviceForCopiedVolumes,
+  adviceWithoutSnapshot,
+  describeRemainingData,
+  joinAdvice,
+  recoveryAdvice,
+} from './recovery-options.ts';
+import { lastKnownRevision } from './survivors.ts';
 
 /** The step that starts the recovery that the user has confirmed. */
-const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>): Step | undefined => {
-  const lastRevision = lastSeenOf(s)?.revision;
+const beginRecoveryStep = (s: Bootstrapped, confirmation: Extract<Confirmation, { is: 'given' }>): Step | undefined => {
+  const lastRevision = lastKnownRevision(s)?.revision;
   const common = { do: 'BeginRecovery', clusterID: s.clusterID, lastRevision } as const;
-  if (consent.to === 'snapshot') {
-    const { stored, target } = consent;
+  if (confirmation.to === 'snapshot') {
+    const { stored, target } = confirmation;
     const { member, incarnation } = target;
     return {
       ...common,
@@ -37,7 +43,7 @@ const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>):
       replaces: incarnation === undefined ? undefined : incarnationName(member.name, incarnation),
     };
   }
-  const { slot, revision } = consent.survivor;
+  const { slot, revision } = confirmation.survivor;
   return slot.volume === undefined
     ? undefined
     : { ...common, target: slot.member.name, source: slot.volume.name, revision, replaces: slot.volume.name };
@@ -46,10 +52,10 @@ const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>):
 /** Applies if no member has a Pod or volume with data any more. */
 export const dataLost: Rule<Unlisted> = {
   about: 'DataLost',
-  answer: (s) => {
+  evaluate: (s) => {
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
     // During a takeover, the old members have the data.
-    if (hasOldMembers(s) || !s.occupied.every(isDataless)) return undefined;
+    if (hasOldMembers(s) || !s.occupied.every(hasLostData)) return undefined;
     // Ignore the members' own Pods, which have no data because they have terminated or never ran before losing their
     // volume.
     const known = s.occupied.flatMap(({ pod }) => (pod === undefined ? [] : [pod.uid]));
@@ -59,28 +65,34 @@ export const dataLost: Rule<Unlisted> = {
       return wait('ClusterUnreachable', why, RETRY_MS);
     }
     const lost = 'no member has a Pod or volume with its data any more';
-    const foreign = foreignSaid(s);
+    const foreign = describeForeignObjects(s);
     if (foreign !== undefined) return wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS);
-    const consent = consentOf(s);
-    if (consent.is === 'refused') {
-      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, consent.why) };
+    const confirmation = evaluateConfirmation(s);
+    if (confirmation.is === 'refused') {
+      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }
-    const begin = consent.is === 'given' ? beginning(s, consent) : undefined;
-    return begin ?? { do: 'AskHuman', reason: 'AllDataLost', ...joinAdvice(lost, advice(s) ?? adviceOnPlace(s)) };
+    const begin = confirmation.is === 'given' ? beginRecoveryStep(s, confirmation) : undefined;
+    return (
+      begin ?? {
+        do: 'AskHuman',
+        reason: 'AllDataLost',
+        ...joinAdvice(lost, recoveryAdvice(s) ?? adviceWithoutSnapshot(s)),
+      }
+    );
   },
 };
 
 /** Applies if a missing Pod is not recreated because etcd could not start with the current spec. */
 export const refusedToStart = (s: ClusterState): Step | undefined =>
-  refusedSpec(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting));
+  checkMemberSpecs(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting));
 
 /**
  * How long members get to restart before the condition offers a recovery with data loss. On a busy node, startup takes
  * tens of seconds.
  */
-const COMING_BACK_MS = 60_000;
+const RESTART_GRACE_MS = 60_000;
 
-const ENOUGH_LEFT = 'a majority still has its data and may serve again by itself';
+const QUORUM_MAY_RETURN = 'a majority still has its data and may serve again by itself';
 
 /** Whether the member was a voter in the last observed member list. A member that was being added is not. */
 const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
@@ -90,57 +102,62 @@ const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
  * Whether quorum may still return without intervention, because a majority has its data and the loss is recent enough
  * for members to be restarting.
  */
-const mayEndByItself = (s: ClusterState, voters: number): boolean => {
+const mayRegainQuorum = (s: ClusterState, voters: number): boolean => {
   const since = s.quorum?.status.loss?.since;
-  if (since !== undefined && s.observed.now - Date.parse(since) >= COMING_BACK_MS) return false;
-  return s.occupied.filter((slot) => !isDataless(slot) && isVoter(s, slot)).length >= majority(voters);
+  if (since !== undefined && s.observed.now - Date.parse(since) >= RESTART_GRACE_MS) return false;
+  return s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot)).length >= majority(voters);
 };
 
 /** Copied volumes never regain quorum by themselves, so a recovery is offered immediately. */
-const copiedCluster = (s: ClusterState, consent: Consent): Step | undefined => {
+const copiedCluster = (s: ClusterState, confirmation: Confirmation): Step | undefined => {
   const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
   if (origin === undefined) return undefined;
   const cause = `no member is started because the volumes were ${copyWarning(origin)}`;
-  if (consent.is === 'refused') return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(cause, consent.why) };
-  const way = adviceOnCopy(s) ?? 'a recovery will be offered once the restored Pods have terminated';
-  return { do: 'AskHuman', reason: 'VolumeCopied', ...joinAdvice(cause, way) };
+  if (confirmation.is === 'refused')
+    return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(cause, confirmation.why) };
+  const remedy = adviceForCopiedVolumes(s) ?? 'a recovery will be offered once the restored Pods have terminated';
+  return { do: 'AskHuman', reason: 'VolumeCopied', ...joinAdvice(cause, remedy) };
 };
 
 export const quorumLost: Rule<Unlisted> = {
   about: 'QuorumLost',
-  answer: (s) => {
-    const during = lostWithOldMembers(s);
-    if (during !== undefined) return during;
+  evaluate: (s) => {
+    const duringTakeover = lostWithOldMembers(s);
+    if (duringTakeover !== undefined) return duringTakeover;
     if (s.occupied.length === 0) return undefined;
-    const answering = s.occupied.filter(({ pod }) => pod?.etcd.known === true);
-    const led = answering.filter(({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== undefined);
+    const responding = s.occupied.filter(({ pod }) => pod?.etcd.known === true);
+    const withLeader = responding.filter(
+      ({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== undefined,
+    );
     const old = s.quorum.status.takingOver?.oldMembers ?? [];
     const voters = (s.quorum.status.voters?.length ?? s.occupied.length) + old.length;
     // A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the
     // member can still vote. It also counts without a leader, because it had one seconds ago and can elect another.
-    const able = s.occupied.filter((slot) => led.includes(slot) || (slot.pod?.ready === true && !slot.pod.deleting));
-    if (able.length >= majority(voters)) return undefined;
+    const canVote = s.occupied.filter(
+      (slot) => withLeader.includes(slot) || (slot.pod?.ready === true && !slot.pod.deleting),
+    );
+    if (canVote.length >= majority(voters)) return undefined;
     const refused = refusedToStart(s);
     if (refused !== undefined) return refused;
-    const foreign = foreignSaid(s);
-    const consent = consentOf(s);
-    const begin = consent.is === 'given' && foreign === undefined ? beginning(s, consent) : undefined;
+    const foreign = describeForeignObjects(s);
+    const confirmation = evaluateConfirmation(s);
+    const begin = confirmation.is === 'given' && foreign === undefined ? beginRecoveryStep(s, confirmation) : undefined;
     if (begin !== undefined) return begin;
-    const copied = foreign === undefined ? copiedCluster(s, consent) : undefined;
+    const copied = foreign === undefined ? copiedCluster(s, confirmation) : undefined;
     if (copied !== undefined) return copied;
     const missing = [
       ...s.occupied
-        .filter((slot) => !answering.includes(slot))
+        .filter((slot) => !responding.includes(slot))
         .map((slot) => (isVoter(s, slot) ? slot.member.name : `${slot.member.name} (not a voter)`)),
       ...old.map(({ name }) => name),
     ];
     if (missing.length === 0) {
-      return wait('QuorumLost', `all ${voters} voters respond, but only ${led.length} have a leader`, RETRY_MS);
+      return wait('QuorumLost', `all ${voters} voters respond, but only ${withLeader.length} have a leader`, RETRY_MS);
     }
-    const answers = answering.filter((slot) => isVoter(s, slot)).length;
-    const lost = `${answers} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
-    if (consent.is === 'refused') {
-      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, consent.why) };
+    const respondingVoters = responding.filter((slot) => isVoter(s, slot)).length;
+    const lost = `${respondingVoters} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
+    if (confirmation.is === 'refused') {
+      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }
     if (foreign !== undefined) {
       return wait(
@@ -150,9 +167,11 @@ export const quorumLost: Rule<Unlisted> = {
       );
     }
     // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
-    const advised = advice(s);
-    if (advised !== undefined && mayEndByItself(s, voters)) {
-      return wait('QuorumLost', [lost, ...whatIsLeft(s), ENOUGH_LEFT].join('; '), RETRY_MS, { quorumMayReturn: true });
+    const advised = recoveryAdvice(s);
+    if (advised !== undefined && mayRegainQuorum(s, voters)) {
+      return wait('QuorumLost', [lost, ...describeRemainingData(s), QUORUM_MAY_RETURN].join('; '), RETRY_MS, {
+        quorumMayReturn: true,
+      });
     }
     const { message, details } = joinAdvice(lost, advised);
     return wait('QuorumLost', message, RETRY_MS, details);
@@ -161,12 +180,12 @@ export const quorumLost: Rule<Unlisted> = {
 
 export const waitForMemberList: Rule<Unlisted> = {
   about: 'MemberList',
-  answer: ({ observed: { membership } }) =>
+  evaluate: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),
 };
 
 export const setBudget: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { membership, budget: present } = s.observed;
     if (s.observed.budgetTaken === true) return undefined;
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
@@ -176,7 +195,7 @@ export const setBudget: Rule<Listed> = {
     const extra = s.quorum.spec.additionalMetadata;
     const metadata = extra === undefined ? undefined : metadataRecord(extra);
     if (present?.deleting === true) return undefined;
-    const right =
+    const isUpToDate =
       present === undefined
         ? minAvailable === undefined
         : present.minAvailable === minAvailable &&
@@ -184,7 +203,7 @@ export const setBudget: Rule<Listed> = {
           (minAvailable === undefined || present.metadata === metadata);
     // A new EtcdQuorum does not reference the PodDisruptionBudget yet, and `crossplane resource trace` shows only
     // referenced objects.
-    const referred = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
-    return right && referred ? undefined : { do: 'SetBudget', minAvailable, alwaysEvictUnhealthy };
+    const isReferenced = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
+    return isUpToDate && isReferenced ? undefined : { do: 'SetBudget', minAvailable, alwaysEvictUnhealthy };
   },
 };

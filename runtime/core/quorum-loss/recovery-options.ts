@@ -2,10 +2,10 @@
 import type { ConditionDetails, RecoveryOption } from '../../../api/conditions.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
-import { artifactFolder } from '../store/manifest.ts';
-import { fieldsOf, storeOf } from '../store/stores.ts';
-import { lossSentence } from './recovery-record.ts';
-import { ableSurvivors, lastSeenOf, type Survivor, snapshotsOf, survivorsOf } from './survivors.ts';
+import { artifactDirectory } from '../store/manifest.ts';
+import { storeOf, toStoreFields } from '../store/stores.ts';
+import { describeDataLoss } from './recovery-record.ts';
+import { eligibleSurvivors, findSnapshots, findSurvivors, lastKnownRevision, type Survivor } from './survivors.ts';
 
 /** A message together with the recovery options that it mentions. */
 export type Advice = { readonly message: string; readonly details?: ConditionDetails };
@@ -39,9 +39,9 @@ export const offerSurvivor = (s: ClusterState, description: string, { slot: { me
 export const offerSnapshot = (s: ClusterState, description: string, { name }: KnownSnapshot): Advice =>
   offer(s, description, `snapshot: "${name}"`, { snapshot: name });
 
-const ADD = 'adding this line to the EtcdCluster spec:';
+const ADD_TO_SPEC = 'adding this line to the EtcdCluster spec:';
 
-const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
+const describeSurvivor = ({ slot, revision, source, isLearner }: Survivor): string => {
   const notes = [
     ...(isLearner ? ['learner'] : []),
     ...(source === 'metrics' ? ['restarted, not serving reads'] : []),
@@ -51,25 +51,25 @@ const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
   return `${slot.member.name} at revision ${revision}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
 };
 
-const described = ({ name, revision, takenAt }: KnownSnapshot): string =>
+const describeSnapshot = ({ name, revision, takenAt }: KnownSnapshot): string =>
   `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
 
 /** Lists the survivors and the newest snapshot, without recovery instructions. */
-export const whatIsLeft = (s: ClusterState): readonly string[] => {
-  const survivors = survivorsOf(s);
-  const [snapshot] = snapshotsOf(s);
+export const describeRemainingData = (s: ClusterState): readonly string[] => {
+  const survivors = findSurvivors(s);
+  const [snapshot] = findSnapshots(s);
   return [
-    ...(survivors.length === 0 ? [] : [`survivors: ${survivors.map(listed).join(', ')}`]),
-    ...(snapshot === undefined ? [] : [`newest snapshot: ${described(snapshot)}`]),
+    ...(survivors.length === 0 ? [] : [`survivors: ${survivors.map(describeSurvivor).join(', ')}`]),
+    ...(snapshot === undefined ? [] : [`newest snapshot: ${describeSnapshot(snapshot)}`]),
   ];
 };
 
 /** Recovery instructions for the condition message, or undefined if there is nothing to recover from. */
-export const advice = (s: ClusterState): Advice | undefined => {
-  const survivors = survivorsOf(s);
-  const [snapshot] = snapshotsOf(s);
-  const [best] = ableSurvivors(s);
-  const left = whatIsLeft(s);
+export const recoveryAdvice = (s: ClusterState): Advice | undefined => {
+  const survivors = findSurvivors(s);
+  const [snapshot] = findSnapshots(s);
+  const [best] = eligibleSurvivors(s);
+  const left = describeRemainingData(s);
   if (left.length === 0) return undefined;
   if (best !== undefined && (snapshot === undefined || best.revision >= snapshot.revision)) {
     const more =
@@ -81,7 +81,7 @@ export const advice = (s: ClusterState): Advice | undefined => {
       ...more,
       offerSurvivor(
         s,
-        `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD}`,
+        `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD_TO_SPEC}`,
         best,
       ),
     );
@@ -96,13 +96,13 @@ export const advice = (s: ClusterState): Advice | undefined => {
             `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data by running "etcdctl snapshot save" against its Pod`,
           ]
         : [];
-  const loss = lossSentence({ ...snapshot, last: lastSeenOf(s) });
+  const loss = describeDataLoss({ ...snapshot, last: lastKnownRevision(s) });
   return joinAdvice(
     ...left,
     ...more,
     offerSnapshot(
       s,
-      `if the members' data is permanently lost, accept reverting to that snapshot (${loss}) by ${ADD}`,
+      `if the members' data is permanently lost, accept reverting to that snapshot (${loss}) by ${ADD_TO_SPEC}`,
       snapshot,
     ),
     best && offerSurvivor(s, 'or, if the snapshot turns out to be unusable,', best),
@@ -112,27 +112,31 @@ export const advice = (s: ClusterState): Advice | undefined => {
 /**
  * How to turn copied volumes into a separate cluster. Undefined while a backup tool may still be restoring all of them.
  */
-export const adviceOnCopy = (s: ClusterState): Advice | undefined => {
-  const [best] = ableSurvivors(s);
-  return best === undefined ? undefined : offerSurvivor(s, `give the copy its own cluster ID by ${ADD}`, best);
+export const adviceForCopiedVolumes = (s: ClusterState): Advice | undefined => {
+  const [best] = eligibleSurvivors(s);
+  return best === undefined ? undefined : offerSurvivor(s, `give the copy its own cluster ID by ${ADD_TO_SPEC}`, best);
 };
 
-const SOME_PLACE = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSecretRef: {name: SECRET}}}';
+const PLACEHOLDER_LOCATION = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSecretRef: {name: SECRET}}}';
 
 /**
  * The location of scheduled snapshots, as JSON (which is valid YAML). The user has to fill in the file name, which is
  * available only from the store.
  */
-const placeIn = ({ observed }: ClusterState): string => {
+const suggestLocation = ({ observed }: ClusterState): string => {
   const [destination] = observed.backups ?? [];
-  if (destination === undefined) return SOME_PLACE;
+  if (destination === undefined) return PLACEHOLDER_LOCATION;
   const { key, withKey } = storeOf(destination);
-  return JSON.stringify(fieldsOf(withKey(`${artifactFolder(key, observed)}SNAPSHOT.db`)));
+  return JSON.stringify(toStoreFields(withKey(`${artifactDirectory(key, observed)}SNAPSHOT.db`)));
 };
 
 /** For a cluster that has lost all data and has no complete EtcdSnapshot. */
-export const adviceOnPlace = (s: ClusterState): Advice =>
+export const adviceWithoutSnapshot = (s: ClusterState): Advice =>
   joinAdvice(
     'this cluster has no complete EtcdSnapshot',
-    offer(s, `if a store contains a snapshot anyway, specify its location by ${ADD}`, `source: ${placeIn(s)}`),
+    offer(
+      s,
+      `if a store contains a snapshot anyway, specify its location by ${ADD_TO_SPEC}`,
+      `source: ${suggestLocation(s)}`,
+    ),
   );

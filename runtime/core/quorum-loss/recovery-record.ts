@@ -10,18 +10,18 @@ import type {
 } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { StepOf } from '../cluster/steps.ts';
-import { fieldsOf } from '../store/stores.ts';
-import type { LastSeen } from './survivors.ts';
+import { toStoreFields } from '../store/stores.ts';
+import type { LastKnownRevision } from './survivors.ts';
 
-export type LossOf = {
+export type DataLoss = {
   /** The survivor or the snapshot has all data up to this revision. */
   readonly revision: bigint;
   /** When the snapshot was taken. Undefined for a survivor. */
   readonly takenAt?: string | undefined;
-  readonly last: LastSeen | undefined;
+  readonly last: LastKnownRevision | undefined;
 };
 
-export const lossSentence = ({ revision, takenAt, last }: LossOf): string => {
+export const describeDataLoss = ({ revision, takenAt, last }: DataLoss): string => {
   const since = takenAt === undefined ? '' : `, written since ${takenAt},`;
   if (last === undefined) return `everything after revision ${revision}${since} is lost; the amount is unknown`;
   return last.revision > revision
@@ -31,20 +31,20 @@ export const lossSentence = ({ revision, takenAt, last }: LossOf): string => {
 
 type Recovered = Pick<EtcdQuorumRecovered, 'survivor' | 'etcdSnapshot' | 'uri'>;
 
-const origin = ({ survivor, etcdSnapshot, uri }: Recovered): string =>
+const describeSource = ({ survivor, etcdSnapshot, uri }: Recovered): string =>
   survivor === undefined ? `snapshot ${etcdSnapshot ?? uri}` : `member ${survivor}`;
 
 const lossRecord = (
   from: Recovered,
-  { at, until, ...of }: LossOf & { readonly at: string; readonly until: string | undefined },
+  { at, until, ...of }: DataLoss & { readonly at: string; readonly until: string | undefined },
 ): NonNullable<EtcdQuorumRecovered['lost']> => ({
-  message: `${at}: recovered from ${origin(from)} at revision ${of.revision}; ${lossSentence(of)}`,
+  message: `${at}: recovered from ${describeSource(from)} at revision ${of.revision}; ${describeDataLoss(of)}`,
   fromRevision: String(of.revision + 1n),
   ...(of.last === undefined || of.last.revision <= of.revision ? {} : { toRevision: String(of.last.revision) }),
   ...present({ since: of.takenAt, until }),
 });
 
-export const recoveryBegun = (step: StepOf<'BeginRecovery'>): EtcdQuorumOperationRecovery => {
+export const buildRecoveryOperation = (step: StepOf<'BeginRecovery'>): EtcdQuorumOperationRecovery => {
   const { source, clusterID, revision, stored, replaces, lastRevision } = step;
   return {
     source,
@@ -55,7 +55,7 @@ export const recoveryBegun = (step: StepOf<'BeginRecovery'>): EtcdQuorumOperatio
     ...(stored === undefined
       ? {}
       : {
-          location: fieldsOf(stored.location),
+          location: toStoreFields(stored.location),
           ...present({ etcdSnapshot: stored.name, takenAt: stored.takenAt, snapshot: stored.sha256 }),
         }),
   };

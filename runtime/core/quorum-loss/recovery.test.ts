@@ -7,16 +7,16 @@ import { known } from '../cluster/fact.ts';
 import type { Observed, ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, classify, isBootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { brokenInvariant } from '../invariants.ts';
+import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
-import { bumpOver, REVISION_BUMP } from '../restore/seeding.ts';
+import { REVISION_BUMP, revisionBump } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
-import { consentOf } from './consent.ts';
+import { evaluateConfirmation } from './confirmation.ts';
 import { recoverQuorum } from './recovery.ts';
-import { advice, adviceOnPlace } from './recovery-options.ts';
-import { lossSentence } from './recovery-record.ts';
-import { lastSeenOf, snapshotsOf, survivorsOf } from './survivors.ts';
+import { adviceWithoutSnapshot, recoveryAdvice } from './recovery-options.ts';
+import { describeDataLoss } from './recovery-record.ts';
+import { findSnapshots, findSurvivors, lastKnownRevision } from './survivors.ts';
 
 const LOST = `
 formed c1
@@ -27,7 +27,7 @@ slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | answers c1/c1@9 | volume ccccc id=c1 cluster=c1`;
 
 const since = new Date(0).toISOString();
-const consent = (survivor: string, clusterID = 'c1') => ({ survivor, clusterID, acceptDataLoss: true });
+const confirmSurvivor = (survivor: string, clusterID = 'c1') => ({ survivor, clusterID, acceptDataLoss: true });
 
 const snapshot = (name: string, revision: bigint, clusterID = 'c1', etcdVersion = '3.6.16'): KnownSnapshot => ({
   name,
@@ -39,7 +39,7 @@ const snapshot = (name: string, revision: bigint, clusterID = 'c1', etcdVersion 
   etcdVersion,
   sha256: 'a'.repeat(64),
 });
-const consentToSnapshot = (name: string) => ({ snapshot: name, clusterID: 'c1', acceptDataLoss: true });
+const confirmSnapshot = (name: string) => ({ snapshot: name, clusterID: 'c1', acceptDataLoss: true });
 
 type Change = {
   readonly recovery?: NonNullable<EtcdQuorumSpec['recovery']>;
@@ -69,15 +69,15 @@ const setup = (notation: string, { recovery, status, pod, ...rest }: Change = {}
   } satisfies Observed);
 };
 
-const why = (s: ClusterState): string => {
-  const answer = consentOf(s);
-  return answer.is === 'refused' ? answer.why.message : answer.is;
+const verdict = (s: ClusterState): string => {
+  const result = evaluateConfirmation(s);
+  return result.is === 'refused' ? result.why.message : result.is;
 };
 
 describe('survivors', () => {
   it('are the responding members of this cluster, highest revision first', () => {
-    const told = survivorsOf(setup(LOST)).map(({ slot, revision }) => `${slot.member.name}@${revision}`);
-    assert.deepEqual(told, ['demo-2@9', 'demo-0@7']);
+    const survivors = findSurvivors(setup(LOST)).map(({ slot, revision }) => `${slot.member.name}@${revision}`);
+    assert.deepEqual(survivors, ['demo-2@9', 'demo-0@7']);
   });
 
   it('are detected through their metrics after a restart, when the client port does not serve', () => {
@@ -91,7 +91,7 @@ describe('survivors', () => {
           : { etcd },
     });
     assert.deepEqual(
-      survivorsOf(s).map(({ slot, revision, source }) => `${slot.member.name}@${revision} ${source}`),
+      findSurvivors(s).map(({ slot, revision, source }) => `${slot.member.name}@${revision} ${source}`),
       ['demo-2@12 metrics', 'demo-0@7 status'],
     );
   });
@@ -101,7 +101,7 @@ describe('survivors', () => {
     const status = { pastRestores: [{ outcome: 'Complete', lostClusterID: 'c0', verified }] };
     const snapshots = [snapshot('before', 4n, 'c0'), snapshot('restored', 5n, 'c0'), snapshot('accident', 9n, 'c0')];
     assert.deepEqual(
-      snapshotsOf(setup(LOST, { status, snapshots })).map(({ name }) => name),
+      findSnapshots(setup(LOST, { status, snapshots })).map(({ name }) => name),
       ['restored', 'before'],
     );
   });
@@ -109,7 +109,7 @@ describe('survivors', () => {
   it("exclude members with another cluster's data", () => {
     const foreign = LOST.replace('answers c1/c1@9', 'answers c9/c1@900');
     assert.deepEqual(
-      survivorsOf(setup(foreign)).map(({ slot }) => slot.member.name),
+      findSurvivors(setup(foreign)).map(({ slot }) => slot.member.name),
       ['demo-0'],
     );
   });
@@ -133,35 +133,35 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`),
 
 describe('a recovery confirmation', () => {
   it('is accepted for the survivor with the most data', () =>
-    assert.equal(why(setup(LOST, { recovery: consent('demo-2') })), 'given'));
+    assert.equal(verdict(setup(LOST, { recovery: confirmSurvivor('demo-2') })), 'given'));
 
   it('is ignored for another cluster ID, such as one left in Git from an earlier outage', () =>
-    assert.equal(why(setup(LOST, { recovery: consent('demo-2', 'c0') })), 'absent'));
+    assert.equal(verdict(setup(LOST, { recovery: confirmSurvivor('demo-2', 'c0') })), 'absent'));
 
   it('is ignored until the loss is recorded, because it could predate the loss', () =>
-    assert.equal(why(setup(LOST, { recovery: consent('demo-2'), status: { loss: undefined } })), 'absent'));
+    assert.equal(verdict(setup(LOST, { recovery: confirmSurvivor('demo-2'), status: { loss: undefined } })), 'absent'));
 
   it('is rejected if another survivor has more data, and that survivor is suggested', () =>
     assert.match(
-      why(setup(LOST, { recovery: consent('demo-0') })),
+      verdict(setup(LOST, { recovery: confirmSurvivor('demo-0') })),
       /revision 7, and demo-2 up to 9.*survivor: demo-2/,
     ));
 
   it('is rejected for an unreachable member, and a valid option is suggested', () =>
     assert.match(
-      why(setup(LOST, { recovery: consent('demo-1') })),
+      verdict(setup(LOST, { recovery: confirmSurvivor('demo-1') })),
       /demo-1, which does not respond; you can use recovery/,
     ));
 
   it('is rejected for a learner', () => {
     const learner = LOST.replace('answers c1/c1@9', 'answers c1/c1@9 learner');
-    assert.match(why(setup(learner, { recovery: consent('demo-2') })), /is a learner/);
+    assert.match(verdict(setup(learner, { recovery: confirmSurvivor('demo-2') })), /is a learner/);
   });
 
   it('is rejected for a member whose volume is being deleted, before its Pod is stopped', () => {
     const doomed = LOST.replace('volume ccccc', 'volume ccccc deleting');
     assert.match(
-      why(setup(doomed, { recovery: consent('demo-2') })),
+      verdict(setup(doomed, { recovery: confirmSurvivor('demo-2') })),
       /is being deleted and will be gone when its Pod terminates/,
     );
   });
@@ -175,25 +175,25 @@ voters demo-0 demo-1 demo-2
 slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
 slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
-  const asked = (name: string, ...snapshots: KnownSnapshot[]): string =>
-    why(setup(LOST, { recovery: consentToSnapshot(name), snapshots }));
+  const verdictFor = (name: string, ...snapshots: KnownSnapshot[]): string =>
+    verdict(setup(LOST, { recovery: confirmSnapshot(name), snapshots }));
 
   it('is accepted if no survivor has more data than the snapshot', () => {
-    assert.equal(asked('far', snapshot('far', 10n)), 'given');
-    assert.equal(asked('same', snapshot('same', 9n)), 'given');
-    const withoutSurvivors = setup(GONE, { recovery: consentToSnapshot('old'), snapshots: [snapshot('old', 3n)] });
-    assert.equal(why(withoutSurvivors), 'given');
+    assert.equal(verdictFor('far', snapshot('far', 10n)), 'given');
+    assert.equal(verdictFor('same', snapshot('same', 9n)), 'given');
+    const withoutSurvivors = setup(GONE, { recovery: confirmSnapshot('old'), snapshots: [snapshot('old', 3n)] });
+    assert.equal(verdict(withoutSurvivors), 'given');
   });
 
   it('is rejected if a survivor has more data, and that survivor is suggested', () =>
     assert.match(
-      asked('old', snapshot('old', 8n)),
+      verdictFor('old', snapshot('old', 8n)),
       /old has data up to revision 8, and demo-2 up to 9.*survivor: demo-2/,
     ));
 
   it('is rejected if the snapshot does not exist or belongs to another cluster', () => {
-    assert.match(asked('gone', snapshot('far', 10n)), /gone, but this cluster has no complete.*snapshot: "far"/);
-    assert.match(asked('foreign', snapshot('foreign', 90n, 'c9')), /a snapshot of cluster c9, not of this one/);
+    assert.match(verdictFor('gone', snapshot('far', 10n)), /gone, but this cluster has no complete.*snapshot: "far"/);
+    assert.match(verdictFor('foreign', snapshot('foreign', 90n, 'c9')), /a snapshot of cluster c9, not of this one/);
   });
 
   it('is accepted if the snapshot predates an earlier recovery of this cluster', () => {
@@ -202,62 +202,66 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
         { id: 'op', at: since, lostClusterID: 'c0', clusterID: 'c1', revisionBefore: '1', revisionAfter: '2' },
       ],
     };
-    const recovery = consentToSnapshot('before');
-    assert.equal(why(setup(GONE, { recovery, status, snapshots: [snapshot('before', 1n, 'c0')] })), 'given');
+    const recovery = confirmSnapshot('before');
+    assert.equal(verdict(setup(GONE, { recovery, status, snapshots: [snapshot('before', 1n, 'c0')] })), 'given');
   });
 
   it('is rejected before anything is created if spec.version cannot read the snapshot', () => {
     const newer = snapshot('newer', 90n, 'c1', '3.7.1');
-    assert.match(asked('newer', newer), /set spec.version to 3.7.1/);
-    assert.equal(asked('older', snapshot('older', 90n, 'c1', '3.5.35')), 'given');
+    assert.match(verdictFor('newer', newer), /set spec.version to 3.7.1/);
+    assert.equal(verdictFor('older', snapshot('older', 90n, 'c1', '3.5.35')), 'given');
   });
 
   it('is rejected if its source specifies no store', () => {
     const recovery = { source: {}, clusterID: 'c1', acceptDataLoss: true };
-    assert.match(why(setup(LOST, { recovery })), /^spec\.recovery\.source must have exactly one of s3 and pvc/);
+    assert.match(verdict(setup(LOST, { recovery })), /^spec\.recovery\.source must have exactly one of s3 and pvc/);
   });
 
   it('is rejected if it predates the loss, whether it uses snapshot or source', () => {
     const source = { s3: { endpoint: 'https://s3', bucket: 'b', key: 'k' } };
     for (const [recovery, priorConsent] of [
-      [consentToSnapshot('far'), { snapshot: 'far', clusterID: 'c1' }],
+      [confirmSnapshot('far'), { snapshot: 'far', clusterID: 'c1' }],
       [
         { source, clusterID: 'c1', acceptDataLoss: true },
         { uri: 's3://b/k', clusterID: 'c1' },
       ],
     ] as const) {
       const status = { loss: { since, priorConsent } };
-      assert.match(why(setup(LOST, { recovery, status, snapshots: [snapshot('far', 10n)] })), /before quorum was lost/);
+      assert.match(
+        verdict(setup(LOST, { recovery, status, snapshots: [snapshot('far', 10n)] })),
+        /before quorum was lost/,
+      );
       const other = { loss: { since, priorConsent: { survivor: 'demo-2', clusterID: 'c1' } } };
-      assert.equal(why(setup(LOST, { recovery, status: other, snapshots: [snapshot('far', 10n)] })), 'given');
+      assert.equal(verdict(setup(LOST, { recovery, status: other, snapshots: [snapshot('far', 10n)] })), 'given');
     }
   });
 
   it('is offered first if the snapshot has more data, with the survivor as a fallback', () => {
-    const said = advice(setup(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
+    const message =
+      recoveryAdvice(setup(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
     assert.match(
-      said,
+      message,
       /newest snapshot: far at revision 12.*the snapshot has more data.*snapshot: "far".*survivor: demo-2/,
     );
     assert.match(
-      advice(setup(GONE, { snapshots: [snapshot('old', 3n)] }))?.message ?? '',
+      recoveryAdvice(setup(GONE, { snapshots: [snapshot('old', 3n)] }))?.message ?? '',
       /after revision 3|revisions/,
     );
   });
 
   it("is offered with the schedule's store location if no EtcdSnapshot is left", () => {
     const s3 = { endpoint: 'https://s3', bucket: 'b', key: 'etcd', credentialsSecretRef: { name: 's3' } };
-    const said = adviceOnPlace(setup(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
-    const line = /recovery: (\{.*\})$/.exec(said)?.[1] ?? '';
+    const message = adviceWithoutSnapshot(setup(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
+    const line = /recovery: (\{.*\})$/.exec(message)?.[1] ?? '';
     assert.match(line, /"key":"etcd\/team-a\/demo\/SNAPSHOT.db"/);
     assert.match(line, /"credentialsSecretRef":\{"name":"s3"\}.*clusterID: "c1", acceptDataLoss: true\}$/);
-    assert.match(adviceOnPlace(setup(GONE)).message, /source: \{s3: \{endpoint: URL/);
+    assert.match(adviceWithoutSnapshot(setup(GONE)).message, /source: \{s3: \{endpoint: URL/);
   });
 
   it('uses the highest recorded revision as the last known one', () => {
     const floor = GONE.replace('phase=Voter begun=ccccc', 'phase=Voter begun=ccccc | volume ccccc cluster=c1 floor=70');
     const lastOf = (notation: string, change: Change): bigint | undefined =>
-      lastSeenOf(setup(notation, change))?.revision;
+      lastKnownRevision(setup(notation, change))?.revision;
     assert.equal(lastOf(GONE, {}), undefined, 'no record has a revision');
     assert.equal(lastOf(floor, {}), 70n);
     assert.equal(lastOf(floor, { status: { loss: { since, lastRevision: '71' } } }), 71n);
@@ -270,20 +274,20 @@ describe('data loss in a recovery', () => {
   it('is described as a revision range if known, and as unknown otherwise', () => {
     const takenAt = '2026-11-30T02:00:00Z';
     assert.match(
-      lossSentence({ revision: 55n, takenAt, last: { revision: 60n } }),
+      describeDataLoss({ revision: 55n, takenAt, last: { revision: 60n } }),
       /^revisions 56 to 60, written since 2026/,
     );
-    assert.match(lossSentence({ revision: 55n, takenAt, last: undefined }), /the amount is unknown/);
+    assert.match(describeDataLoss({ revision: 55n, takenAt, last: undefined }), /the amount is unknown/);
     assert.match(
-      lossSentence({ revision: 55n, takenAt, last: { revision: 55n } }),
+      describeDataLoss({ revision: 55n, takenAt, last: { revision: 55n } }),
       /anything after revision 55.* is lost/,
     );
   });
 
   it('never causes a revision to be reused, however old the snapshot is', () => {
-    assert.equal(bumpOver(undefined, 5n), REVISION_BUMP);
-    assert.equal(5n + bumpOver(9_000_000_000n, 5n), 9_000_000_000n + REVISION_BUMP);
-    assert.equal(bumpOver(3n, 5n), REVISION_BUMP);
+    assert.equal(revisionBump(undefined, 5n), REVISION_BUMP);
+    assert.equal(5n + revisionBump(9_000_000_000n, 5n), 9_000_000_000n + REVISION_BUMP);
+    assert.equal(revisionBump(3n, 5n), REVISION_BUMP);
   });
 });
 
@@ -293,7 +297,7 @@ describe('a recovery that a newer controller started from an unknown store type'
     const begun = { id: 'op-1', kind: 'RecoverQuorum', target: 'demo-0', step: 'filling', since, incarnation: 'ddddd' };
     const s = setup(LOST, { status: { operation: { ...begun, recovery } } });
     assert.ok(isBootstrapped(s));
-    const step = recoverQuorum.answer(s);
+    const step = recoverQuorum.evaluate(s);
     assert.ok(step?.do === 'AskHuman');
     assert.equal(step.reason, 'OperationUnknown');
     assert.match(step.message, /recovery\.location .* must have exactly one of s3 and pvc/);
@@ -302,7 +306,7 @@ describe('a recovery that a newer controller started from an unknown store type'
 
 describe('the recovery invariants', () => {
   const fromSnapshot = (step: string): Change => ({
-    recovery: consentToSnapshot('far'),
+    recovery: confirmSnapshot('far'),
     status: {
       operation: {
         id: 'op-1',
@@ -318,12 +322,12 @@ describe('the recovery invariants', () => {
 
   it('protect the lost cluster until the snapshot is verified', () => {
     const fence: Step = { do: 'Fence', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u' }] };
-    assert.match(brokenInvariant(setup(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
-    assert.equal(brokenInvariant(setup(LOST, fromSnapshot('fencing')), fence), undefined);
+    assert.match(findViolation(setup(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
+    assert.equal(findViolation(setup(LOST, fromSnapshot('fencing')), fence), undefined);
     const start: Step = { do: 'AdvanceRecovery', to: 'starting' };
-    assert.match(brokenInvariant(setup(LOST, fromSnapshot('fencing')), start) ?? '', /still exists/);
+    assert.match(findViolation(setup(LOST, fromSnapshot('fencing')), start) ?? '', /still exists/);
     const advance: Step = { do: 'AdvanceRecovery', to: 'fencing', revision: 12n, snapshot: 'a' };
-    assert.equal(brokenInvariant(setup(LOST, fromSnapshot('filling')), advance), undefined);
+    assert.equal(findViolation(setup(LOST, fromSnapshot('filling')), advance), undefined);
   });
 
   it('block a recovery from a snapshot other than the confirmed one', () => {
@@ -337,13 +341,13 @@ describe('the recovery invariants', () => {
       replaces: undefined,
       lastRevision: undefined,
     });
-    const s = setup(LOST, { recovery: consentToSnapshot('far') });
-    assert.match(brokenInvariant(s, begin('near')) ?? '', /spec\.recovery does not confirm/);
-    assert.equal(brokenInvariant(s, begin('far')), undefined);
+    const s = setup(LOST, { recovery: confirmSnapshot('far') });
+    assert.match(findViolation(s, begin('near')) ?? '', /spec\.recovery does not confirm/);
+    assert.equal(findViolation(s, begin('far')), undefined);
   });
 
   const recovering = (step: string): Change => ({
-    recovery: consent('demo-2'),
+    recovery: confirmSurvivor('demo-2'),
     status: {
       operation: {
         id: 'op-1',
@@ -376,33 +380,33 @@ describe('the recovery invariants', () => {
       replaces: 'demo-2-ccccc',
       lastRevision: 9n,
     };
-    assert.match(brokenInvariant(setup(LOST), begin) ?? '', /spec\.recovery does not confirm/);
-    assert.equal(brokenInvariant(setup(LOST, { recovery: consent('demo-2') }), begin), undefined);
+    assert.match(findViolation(setup(LOST), begin) ?? '', /spec\.recovery does not confirm/);
+    assert.equal(findViolation(setup(LOST, { recovery: confirmSurvivor('demo-2') }), begin), undefined);
   });
 
   it('block a recovery while a Pod of the lost cluster remains, because it could still accept writes', () => {
-    assert.match(brokenInvariant(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* still exists/);
-    assert.equal(brokenInvariant(setup(EMPTY, recovering('seeding')), seed), undefined);
+    assert.match(findViolation(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* still exists/);
+    assert.equal(findViolation(setup(EMPTY, recovering('seeding')), seed), undefined);
   });
 
   it('block all other steps during a recovery', () => {
     const begin: Step = { do: 'BeginOperation', kind: 'AddMember', target: 'demo-1', why: '' };
-    assert.notEqual(brokenInvariant(setup(EMPTY, recovering('starting')), begin), undefined);
+    assert.notEqual(findViolation(setup(EMPTY, recovering('starting')), begin), undefined);
     const step: Step = { do: 'SetBudget', minAvailable: undefined, alwaysEvictUnhealthy: true };
-    assert.match(brokenInvariant(setup(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
+    assert.match(findViolation(setup(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
   });
 
   it('keep force-new-cluster from reaching a serving member', () => {
     const config = 'name: "demo-2-ccccc"\nforce-new-cluster: true\n';
     const step: Step = { do: 'Configure', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u', config }] };
-    assert.match(brokenInvariant(setup(LOST), step) ?? '', /remove all others/);
+    assert.match(findViolation(setup(LOST), step) ?? '', /remove all others/);
   });
 
   it('accept a new cluster ID only from a member that was started for the recovery', () => {
     const complete: Step = { do: 'CompleteRecovery', clusterID: 'c2', revision: 1_000_000_009n, lost: '' };
-    assert.match(brokenInvariant(setup(EMPTY, recovering('seeding')), complete) ?? '', /in step seeding/);
-    assert.equal(brokenInvariant(setup(EMPTY, recovering('starting')), complete), undefined);
-    assert.match(brokenInvariant(setup(EMPTY), complete) ?? '', /no recovery is recorded/);
+    assert.match(findViolation(setup(EMPTY, recovering('seeding')), complete) ?? '', /in step seeding/);
+    assert.equal(findViolation(setup(EMPTY, recovering('starting')), complete), undefined);
+    assert.match(findViolation(setup(EMPTY), complete) ?? '', /no recovery is recorded/);
   });
 
   it("allow only RetireLost to delete a lost cluster's volumes, and only once all members serve", () => {
@@ -419,12 +423,12 @@ slot 2 inc=ddddd id=d1 phase=Voter begun=ddddd | pod ddddd running ready voter p
       [['demo-0-aaaaa'], []],
     );
     const retire: Step = { do: 'Retire', target: 'demo-0', pods: [], volumes: [volume] };
-    assert.match(brokenInvariant(s, retire) ?? '', /demo-0-aaaaa belongs to cluster c1/);
+    assert.match(findViolation(s, retire) ?? '', /demo-0-aaaaa belongs to cluster c1/);
     const lost: Step = { do: 'RetireLost', volumes: [{ ...volume, retain: false }] };
-    assert.match(brokenInvariant(s, lost) ?? '', /all its members yet/);
-    const whole = setup(NEXT.replace('want 2', 'want 1'), { status: { loss: undefined } });
-    assert.equal(brokenInvariant(whole, lost), undefined);
+    assert.match(findViolation(s, lost) ?? '', /all its members yet/);
+    const fullSize = setup(NEXT.replace('want 2', 'want 1'), { status: { loss: undefined } });
+    assert.equal(findViolation(fullSize, lost), undefined);
     const own = { name: 'demo-2-ddddd', uid: 'volume-demo-2-ddddd', retain: false };
-    assert.match(brokenInvariant(whole, { do: 'RetireLost', volumes: [own] }) ?? '', /to the current cluster/);
+    assert.match(findViolation(fullSize, { do: 'RetireLost', volumes: [own] }) ?? '', /to the current cluster/);
   });
 });

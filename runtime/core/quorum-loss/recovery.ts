@@ -12,17 +12,23 @@ import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { placesOf, STUCK_AFTER_MS } from '../pods/ending-pods.ts';
 import { allPods } from '../pods/member-predicates.ts';
-import { isLeftBehind } from '../repair/lost-nodes.ts';
-import { isKept } from '../restore/restores.ts';
-import { beginAgain, filled, type OnLoss, type SeedWords, started } from '../restore/seeded.ts';
-import { bumpOver, isBeyond, isSeedPod, seedPodName } from '../restore/seeding.ts';
+import { describePodLocations, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
+import { isTerminatingOnUnavailableNode } from '../repair/lost-nodes.ts';
+import { isReferencedByRestore } from '../restore/restores.ts';
+import {
+  awaitSeed,
+  awaitStart,
+  type NodeLossHandler,
+  restartAfterNodeLoss,
+  type SeedMessages,
+} from '../restore/seeded.ts';
+import { isAboveSeenRevisions, isSeedPod, revisionBump, seedPodName } from '../restore/seeding.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { readLocation } from '../store/stores.ts';
-import { isSame } from './consent.ts';
-import { lossSentence } from './recovery-record.ts';
-import { ableSurvivors } from './survivors.ts';
+import { isSameConfirmation } from './confirmation.ts';
+import { describeDataLoss } from './recovery-record.ts';
+import { eligibleSurvivors } from './survivors.ts';
 
 type Recovery = {
   readonly slot: Slot;
@@ -43,7 +49,7 @@ type Recovery = {
 };
 
 /** Parses the recorded recovery, or returns a step if the record is unusable. */
-const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | Step => {
+const readRecovery = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | Step => {
   const slot = s.slots.find(({ member }) => member.name === operation.target);
   if (operation.recovery === undefined || operation.incarnation === undefined || slot === undefined) {
     return wait('Recovering', `waiting for EtcdMember ${operation.target ?? '?'}`, RETRY_MS);
@@ -51,9 +57,9 @@ const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | S
   const { source, clusterID, revision, lastRevision, fencedSince, takenAt, location, etcdSnapshot, snapshot } =
     operation.recovery;
   const { incarnation, since, step } = operation;
-  const place = location === undefined ? undefined : readLocation(location);
-  if (place?.kind === 'unclear') {
-    const message = `status.operation.recovery.location of the EtcdQuorum ${place.why}: install the newer operator version that wrote it, or report this as a bug`;
+  const parsed = location === undefined ? undefined : readLocation(location);
+  if (parsed?.kind === 'unclear') {
+    const message = `status.operation.recovery.location of the EtcdQuorum ${parsed.why}: install the newer operator version that wrote it, or report this as a bug`;
     return { do: 'AskHuman', reason: 'OperationUnknown', message };
   }
   return {
@@ -68,9 +74,9 @@ const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | S
     fencedSince: fencedSince === undefined ? undefined : Date.parse(fencedSince),
     takenAt,
     stored:
-      place === undefined
+      parsed === undefined
         ? undefined
-        : { location: place, name: etcdSnapshot, sha256: etcdSnapshot === undefined ? undefined : snapshot },
+        : { location: parsed, name: etcdSnapshot, sha256: etcdSnapshot === undefined ? undefined : snapshot },
   };
 };
 
@@ -78,15 +84,16 @@ const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | S
  * Whether the spec still contains the confirmation that started the recovery. Referring to the same snapshot in a
  * different way counts as a new confirmation.
  */
-const isConsented = (
-  consent: EtcdQuorumRecovery | undefined,
+const isStillConfirmed = (
+  confirmation: EtcdQuorumRecovery | undefined,
   { slot, clusterID, stored, source }: Recovery,
 ): boolean => {
-  if (consent?.acceptDataLoss !== true) return false;
-  if (stored === undefined) return isSame({ survivor: slot.member.name, clusterID }, consent);
-  if (stored.name !== undefined) return isSame({ snapshot: stored.name, clusterID }, consent);
+  if (confirmation?.acceptDataLoss !== true) return false;
+  if (stored === undefined) return isSameConfirmation({ survivor: slot.member.name, clusterID }, confirmation);
+  if (stored.name !== undefined) return isSameConfirmation({ snapshot: stored.name, clusterID }, confirmation);
   return (
-    isSame({ uri: source, clusterID }, consent) && isSameLocation(stored.location, readLocation(consent.source ?? {}))
+    isSameConfirmation({ uri: source, clusterID }, confirmation) &&
+    isSameLocation(stored.location, readLocation(confirmation.source ?? {}))
   );
 };
 
@@ -102,28 +109,28 @@ const isSameLocation = (a: unknown, b: unknown): boolean => {
  * Whether this is a seed Pod that was restoring from a store when its node became unavailable. It never had access to
  * the lost cluster, so nothing has to wait for it to terminate.
  */
-const isIdle = ({ stored }: Recovery, pod: ObservedPod): boolean =>
-  stored !== undefined && isSeedPod(pod) && isLeftBehind(pod);
+const isAbandonedSeedPod = ({ stored }: Recovery, pod: ObservedPod): boolean =>
+  stored !== undefined && isSeedPod(pod) && isTerminatingOnUnavailableNode(pod);
 
 /** Stops all Pods of the lost cluster, because even one running Pod could accept or vote for a write. */
-const fencing = (s: ClusterState, of: Recovery, pods: readonly ObservedPod[]): Step | undefined => {
+const fenceLostCluster = (s: ClusterState, recovery: Recovery, pods: readonly ObservedPod[]): Step | undefined => {
   if (pods.length === 0) return undefined;
   const running = pods.filter(({ deleting }) => !deleting);
   if (running.length > 0) {
-    const from = of.stored === undefined ? of.slot.member.name : of.source;
+    const from = recovery.stored === undefined ? recovery.slot.member.name : recovery.source;
     return { do: 'Fence', why: `recovery from ${from}`, pods: running.map(named) };
   }
-  return s.observed.now - (of.fencedSince ?? of.since) < STUCK_AFTER_MS
-    ? wait('Recovering', `waiting for these Pods to terminate: ${placesOf(pods)}`, RETRY_MS)
+  return s.observed.now - (recovery.fencedSince ?? recovery.since) < STUCK_AFTER_MS
+    ? wait('Recovering', `waiting for these Pods to terminate: ${describePodLocations(pods)}`, RETRY_MS)
     : wait(
         'RecoveryBlocked',
-        `these Pods may still be running and accepting writes: ${placesOf(pods)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+        `these Pods may still be running and accepting writes: ${describePodLocations(pods)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
         RETRY_MS,
       );
 };
 
 /** The Pods and volumes created by the recovery. */
-const made = ({ slot, incarnation }: Recovery) => {
+const createdResources = ({ slot, incarnation }: Recovery) => {
   const { name } = slot.member;
   const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
   return {
@@ -132,8 +139,8 @@ const made = ({ slot, incarnation }: Recovery) => {
   };
 };
 
-const abandon = (of: Recovery, why: string): Step => {
-  const { pods, volumes } = made(of);
+const abandon = (recovery: Recovery, why: string): Step => {
+  const { pods, volumes } = createdResources(recovery);
   return { do: 'AbandonRecovery', why, pods: pods.map(named), volumes: volumes.map(named) };
 };
 
@@ -141,25 +148,26 @@ const abandon = (of: Recovery, why: string): Step => {
  * Restarts the recovery when a node is lost, which is safe here because the lost cluster is untouched and the
  * confirmation is still in the spec.
  */
-const onLoss = (s: ClusterState, of: Recovery): OnLoss => beginAgain(s, (why) => abandon(of, why));
+const restartOnNodeLoss = (s: ClusterState, recovery: Recovery): NodeLossHandler =>
+  restartAfterNodeLoss(s, (why) => abandon(recovery, why));
 
 /**
  * Restarts the recovery only once the Pods on a lost node are known to have terminated. A Pod that is merely
  * unreachable may still be reading the survivor's volume, or running an etcd that the next attempt would have to stop
  * first.
  */
-const onLossLater =
-  (of: Recovery): OnLoss =>
-  ({ proven, why }) =>
+const restartOnceFenced =
+  (recovery: Recovery): NodeLossHandler =>
+  ({ confirmed: proven, why }) =>
     proven
-      ? abandon(of, why)
+      ? abandon(recovery, why)
       : wait(
           'RecoveryBlocked',
-          `${why}, and the recovery from ${of.source} needs its Pod or volume there. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute" so that the recovery restarts on another node if possible`,
+          `${why}, and the recovery from ${recovery.source} needs its Pod or volume there. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute" so that the recovery restarts on another node if possible`,
           RETRY_MS,
         );
 
-const wordsOf = ({ slot: { member }, stored, source }: Recovery): SeedWords => ({
+const seedMessages = ({ slot: { member }, stored, source }: Recovery): SeedMessages => ({
   reason: 'Recovering',
   filling:
     stored === undefined
@@ -177,15 +185,15 @@ const wordsOf = ({ slot: { member }, stored, source }: Recovery): SeedWords => (
 const clusterTokenOf = ({ clusterID, incarnation }: Recovery): string => `${clusterID}-${incarnation}`;
 
 /** The revision bump for the restored data, which puts it above every revision that watchers are known to have seen. */
-const bumpOf = ({ lastRevision, revision }: Recovery): bigint => bumpOver(lastRevision, revision);
+const bumpOf = ({ lastRevision, revision }: Recovery): bigint => revisionBump(lastRevision, revision);
 
 /**
  * Requires manual action if a survivor has more data than the snapshot. This is the last check before any Pod is
  * stopped, because a member may have come back in the meantime, and the revision of a snapshot given by location is
  * known only now. Without a manifest the revision stays unknown, and the recovery proceeds as confirmed.
  */
-const lessThanSurvivor = (s: ClusterState, { source }: Recovery, revision: bigint): Step | undefined => {
-  const [best] = ableSurvivors(s);
+const rejectIfSurvivorIsNewer = (s: ClusterState, { source }: Recovery, revision: bigint): Step | undefined => {
+  const [best] = eligibleSurvivors(s);
   if (best === undefined || revision === 0n || best.revision <= revision) return undefined;
   const { name } = best.slot.member;
   return {
@@ -195,9 +203,9 @@ const lessThanSurvivor = (s: ClusterState, { source }: Recovery, revision: bigin
   };
 };
 
-const seeding = (s: ClusterState, of: Recovery): Step => {
-  const { slot, incarnation, source, clusterID, stored } = of;
-  const make: Step = {
+const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
+  const { slot, incarnation, source, clusterID, stored } = recovery;
+  const createSeedPod: Step = {
     do: 'Seed',
     member: named(slot.member),
     incarnation,
@@ -205,14 +213,20 @@ const seeding = (s: ClusterState, of: Recovery): Step => {
       stored === undefined
         ? { from: 'survivor', volume: source, clusterID }
         : { from: 'snapshot', location: stored.location, sha256: stored.sha256 },
-    clusterToken: clusterTokenOf(of),
-    bump: bumpOf(of),
+    clusterToken: clusterTokenOf(recovery),
+    bump: bumpOf(recovery),
   };
-  const next = filled(s, of, wordsOf(of), make, stored === undefined ? onLossLater(of) : onLoss(s, of));
+  const next = awaitSeed(
+    s,
+    recovery,
+    seedMessages(recovery),
+    createSeedPod,
+    stored === undefined ? restartOnceFenced(recovery) : restartOnNodeLoss(s, recovery),
+  );
   if ('do' in next) return next;
   const { revision, sha256: snapshot, takenAt } = next;
-  const less = stored === undefined ? undefined : lessThanSurvivor(s, of, revision);
-  if (less !== undefined) return less;
+  const rejection = stored === undefined ? undefined : rejectIfSurvivorIsNewer(s, recovery, revision);
+  if (rejection !== undefined) return rejection;
   return {
     do: 'AdvanceRecovery',
     to: stored === undefined ? 'starting' : 'fencing',
@@ -222,56 +236,68 @@ const seeding = (s: ClusterState, of: Recovery): Step => {
   };
 };
 
-const starting = (s: ClusterState, of: Recovery): Step => {
-  const { slot, clusterID, revision } = of;
+const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
+  const { slot, clusterID, revision } = recovery;
   const fill =
-    of.stored === undefined
+    recovery.stored === undefined
       ? undefined
       : {
-          location: of.stored.location,
-          sha256: of.stored.sha256,
-          clusterToken: clusterTokenOf(of),
-          bump: bumpOf(of),
+          location: recovery.stored.location,
+          sha256: recovery.stored.sha256,
+          clusterToken: clusterTokenOf(recovery),
+          bump: bumpOf(recovery),
         };
   const lost = `the new ${slot.memory ? 'Pod' : 'volume'} of ${slot.member.name} was lost`;
-  const next = started(s, of, wordsOf(of), abandon(of, lost), onLossLater(of), fill);
+  const next = awaitStart(
+    s,
+    recovery,
+    seedMessages(recovery),
+    abandon(recovery, lost),
+    restartOnceFenced(recovery),
+    fill,
+  );
   if ('do' in next) return next;
-  const observed = of.lastRevision === undefined || of.lastRevision < revision ? revision : of.lastRevision;
-  if (next.clusterId === clusterID || !isBeyond(observed, { answered: next.revision, bump: bumpOf(of) })) {
+  const observed =
+    recovery.lastRevision === undefined || recovery.lastRevision < revision ? revision : recovery.lastRevision;
+  if (
+    next.clusterId === clusterID ||
+    !isAboveSeenRevisions(observed, { answered: next.revision, bump: bumpOf(recovery) })
+  ) {
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
       message: `${slot.pod?.name} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the recovered data: keep the Pods and volumes, and report this as a bug`,
     };
   }
-  const last = of.lastRevision === undefined ? undefined : { revision: of.lastRevision };
-  const lostData = lossSentence({ revision, takenAt: of.takenAt, last });
+  const last = recovery.lastRevision === undefined ? undefined : { revision: recovery.lastRevision };
+  const lostData = describeDataLoss({ revision, takenAt: recovery.takenAt, last });
   return { do: 'CompleteRecovery', clusterID: next.clusterId, revision: next.revision, lost: lostData };
 };
 
 export const recoverQuorum: Rule<Bootstrapped> = {
   about: 'Recovery',
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, observed } = s;
     if (quorum.status.operation?.kind !== 'RecoverQuorum') return undefined;
-    const of = inFlight(s, quorum.status.operation);
-    if ('do' in of) return of;
-    const { slot, source, step, stored } = of;
+    const recovery = readRecovery(s, quorum.status.operation);
+    if ('do' in recovery) return recovery;
+    const { slot, source, step, stored } = recovery;
     if (step === 'fencing' || step === 'filling') {
-      if (observed.membership.known) return abandon(of, 'the cluster has regained quorum');
-      if (!isConsented(quorum.spec.recovery, of)) return abandon(of, 'spec.recovery was removed or changed');
+      if (observed.membership.known) return abandon(recovery, 'the cluster has regained quorum');
+      if (!isStillConfirmed(quorum.spec.recovery, recovery))
+        return abandon(recovery, 'spec.recovery was removed or changed');
     }
-    if (step === 'filling') return seeding(s, of);
+    if (step === 'filling') return seedVolume(s, recovery);
     const kept = slot.member.volumes.find((volume) => volume.name === source);
     if (stored === undefined && step !== 'starting' && (kept === undefined || kept.deleting)) {
-      return abandon(of, `the survivor's volume ${source} was deleted`);
+      return abandon(recovery, `the survivor's volume ${source} was deleted`);
     }
-    const own = made(of).pods;
-    const others = allPods(s).filter((pod) => !own.includes(pod) && !isIdle(of, pod));
-    const fence = fencing(s, of, others);
+    const own = createdResources(recovery).pods;
+    const others = allPods(s).filter((pod) => !own.includes(pod) && !isAbandonedSeedPod(recovery, pod));
+    const fence = fenceLostCluster(s, recovery, others);
     if (fence !== undefined) return fence;
     if (step === 'fencing') return { do: 'AdvanceRecovery', to: stored === undefined ? 'seeding' : 'starting' };
-    return step === 'seeding' ? seeding(s, of) : starting(s, of);
+    return step === 'seeding' ? seedVolume(s, recovery) : startRecoveredMember(s, recovery);
   },
 };
 
@@ -280,12 +306,12 @@ export const recoverQuorum: Rule<Bootstrapped> = {
  * data that exists only on one of them.
  */
 export const deleteLostVolumes: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, observed, occupied } = s;
     if (quorum.status.operation !== undefined) return undefined;
     const volumes = s.slots.flatMap(({ lostVolumes, member }) =>
       lostVolumes
-        .filter(({ deleting, clusterID }) => !deleting && !isKept(observed, clusterID))
+        .filter(({ deleting, clusterID }) => !deleting && !isReferencedByRestore(observed, clusterID))
         .map((volume) => ({ ...named(volume), retain: member.spec.storage.retention === 'Retain' })),
     );
     if (volumes.length === 0 || occupied.length === 0) return undefined;

@@ -24,7 +24,7 @@ const isStillEmpty = ({ quorum }: ClusterState, { slot: { member }, revision }: 
  * Responding members and copied volumes, highest revision first. Excludes terminating Pods and members with foreign
  * data or none.
  */
-export const survivorsOf = (s: ClusterState): readonly Survivor[] =>
+export const findSurvivors = (s: ClusterState): readonly Survivor[] =>
   s.occupied
     .flatMap((slot): Survivor[] => {
       const { pod, member, volume } = slot;
@@ -46,15 +46,15 @@ export const survivorsOf = (s: ClusterState): readonly Survivor[] =>
     );
 
 /** The survivors that the cluster can be recovered from. Learners are excluded, because they cannot become leader. */
-export const ableSurvivors = (s: ClusterState): readonly Survivor[] =>
-  survivorsOf(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
+export const eligibleSurvivors = (s: ClusterState): readonly Survivor[] =>
+  findSurvivors(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
 
 /**
  * This cluster's stored snapshots, highest revision first. Snapshots from before an earlier recovery are included,
  * because a recovery only increases revisions. After an in-place restore, snapshots of the source cluster are included
  * up to the restored revision, because the user has accepted losing everything after it.
  */
-export const snapshotsOf = (s: ClusterState): readonly KnownSnapshot[] => {
+export const findSnapshots = (s: ClusterState): readonly KnownSnapshot[] => {
   const { recovered = [], pastRestores = [] } = s.quorum?.status ?? {};
   const ownIDs = [s.clusterID, ...recovered.map(({ lostClusterID }) => lostClusterID)];
   const restored = pastRestores.flatMap(({ outcome, verified }) => (outcome === 'Complete' ? (verified ?? []) : []));
@@ -68,7 +68,7 @@ export const snapshotsOf = (s: ClusterState): readonly KnownSnapshot[] => {
     .toSorted(byRevision);
 };
 
-export type LastSeen = {
+export type LastKnownRevision = {
   readonly revision: bigint;
   /** When a member was observed at this revision, in RFC 3339 format. Absent if the revision comes from a record. */
   readonly at?: string;
@@ -78,10 +78,10 @@ export type LastSeen = {
  * A lower bound for the highest revision that the cluster reached. The controller does not record it while the cluster
  * is healthy, so it is derived from other records and from this process's memory.
  */
-export const lastSeenOf = (s: ClusterState): LastSeen | undefined => {
+export const lastKnownRevision = (s: ClusterState): LastKnownRevision | undefined => {
   const { loss, survivors = [] } = s.quorum?.status ?? {};
   const recorded = loss?.lastRevision === undefined ? [] : [loss];
-  const candidates: readonly LastSeen[] = [
+  const candidates: readonly LastKnownRevision[] = [
     ...recorded.map(({ lastRevision = '0', lastSeenAt }) => ({
       revision: BigInt(lastRevision),
       ...present({ at: lastSeenAt }),
@@ -90,15 +90,15 @@ export const lastSeenOf = (s: ClusterState): LastSeen | undefined => {
       ? []
       : [{ revision: s.observed.lastSeen.revision, at: new Date(s.observed.lastSeen.at).toISOString() }]),
     ...survivors.map(({ revision }) => ({ revision: BigInt(revision) })),
-    ...survivorsOf(s).map(({ revision }) => ({ revision })),
-    ...snapshotsOf(s).map(({ revision }) => ({ revision })),
+    ...findSurvivors(s).map(({ revision }) => ({ revision })),
+    ...findSnapshots(s).map(({ revision }) => ({ revision })),
     ...s.slots
       .flatMap(({ member }) => member.volumes)
       .flatMap(({ clusterID, revisionFloor }) =>
         clusterID === s.clusterID && revisionFloor !== undefined ? [{ revision: revisionFloor }] : [],
       ),
   ];
-  return candidates.reduce<LastSeen | undefined>(
+  return candidates.reduce<LastKnownRevision | undefined>(
     (best, one) => (best === undefined || one.revision > best.revision ? one : best),
     undefined,
   );

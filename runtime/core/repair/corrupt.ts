@@ -3,40 +3,40 @@
  * the wrong one, so the controller compares the hashes of all voters itself. A member is replaced only if a majority
  * has identical data and its own differs.
  */
-import { agreementOf, alarmsIn } from '../cluster/alarms.ts';
+import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
 import type { Replacement, Rule } from '../cluster/rule.ts';
 import { type ClusterState, type Listed, majority, type Slot } from '../cluster/state.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
-import { lastExitOf } from '../pods/exit-reasons.ts';
-import { safeWithout } from '../pods/member-predicates.ts';
-import { repairHeld } from './repair-budget.ts';
+import { classifyLastExit } from '../pods/exit-reasons.ts';
+import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { holdRepair } from './repair-budget.ts';
 
 /** Whether etcd fails to start because its initial corruption check found that its data differs from its peers'. */
-const refusesToStart = ({ pod }: Slot): boolean =>
-  pod !== undefined && isCrashLooping(pod) && lastExitOf(pod)?.reason === 'DataDiffers';
+const failsCorruptionCheck = ({ pod }: Slot): boolean =>
+  pod !== undefined && isCrashLooping(pod) && classifyLastExit(pod)?.reason === 'DataDiffers';
 
-export const hasCorruptAlarm = (s: ClusterState): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+export const hasCorruptAlarm = (s: ClusterState): boolean => activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 /** Voters whose data differs from the majority's, according to their hash or their initial corruption check. */
-export const differing = (s: ClusterState): readonly Replacement[] => {
+export const divergedVoters = (s: ClusterState): readonly Replacement[] => {
   const alarmed = hasCorruptAlarm(s);
-  const refusing = s.occupied.filter(refusesToStart);
+  const refusing = s.occupied.filter(failsCorruptionCheck);
   if (!alarmed && refusing.length === 0) return [];
-  const agreement = agreementOf(s);
+  const agreement = compareHashes(s);
   if (agreement === undefined || agreement.majority.length < majority(agreement.voters)) return [];
   return [...(alarmed ? agreement.differing : []), ...refusing].flatMap((slot) => {
     const { entry, member } = slot;
     if (!entry.known || entry.value === undefined || entry.value.isLearner || member.deleting) return [];
     const others = agreement.majority.map((one) => one.member.name).join(', ');
     const why = `its data differs from that of ${others}, which agree`;
-    const instead = repairHeld(s, slot, 'DataDiffers', why);
+    const instead = holdRepair(s, slot, 'DataDiffers', why);
     return [
       {
         slot,
         why,
         reason: 'ReplacementHeld',
         cause: 'DataDiffers',
-        safe: safeWithout(s, entry.value.id) && instead === undefined,
+        safe: hasQuorumWithout(s, entry.value.id) && instead === undefined,
         instead,
       },
     ];
@@ -44,31 +44,37 @@ export const differing = (s: ClusterState): readonly Replacement[] => {
 };
 
 export const clearCorruptAlarm: Rule<Listed> = {
-  answer: (s) => {
-    const alarms = alarmsIn(s).filter(({ alarm }) => alarm === 'CORRUPT');
+  evaluate: (s) => {
+    const alarms = activeAlarms(s).filter(({ alarm }) => alarm === 'CORRUPT');
     if (alarms.length === 0) return undefined;
-    const agreement = agreementOf(s);
+    const agreement = compareHashes(s);
     // replaceMember first replaces the voters whose data differs. A voter without a hash may also differ, or decide the
     // majority, so the alarm stays until every voter has reported one.
-    if (agreement === undefined || agreement.differing.length > 0 || agreement.silent.length > 0) return undefined;
-    const said = agreement.said.map((one) => one.said).join('; ');
+    if (agreement === undefined || agreement.differing.length > 0 || agreement.incomparable.length > 0)
+      return undefined;
+    const hashes = agreement.reported.map((one) => one.reported).join('; ');
     const [first] = agreement.majority;
     if (first === undefined) {
       return {
         do: 'AskHuman',
         reason: 'CorruptAlarm',
-        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers one at a time instead`,
+        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${hashes}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers one at a time instead`,
         details: { noMajority: true },
       };
     }
     const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;
-    const instead = repairHeld(s, blamed, 'CorruptAlarm', `all voters agree (${said}) and the alarm was raised again`);
+    const instead = holdRepair(
+      s,
+      blamed,
+      'CorruptAlarm',
+      `all voters agree (${hashes}) and the alarm was raised again`,
+    );
     if (instead !== undefined) return instead;
     return {
       do: 'Disarm',
       alarms,
       reason: 'CorruptAlarm',
-      why: `all ${agreement.voters} voters agree: ${said}`,
+      why: `all ${agreement.voters} voters agree: ${hashes}`,
       repair: { member: blamed.member.name, cause: 'CorruptAlarm' },
     };
   },

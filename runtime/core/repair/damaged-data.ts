@@ -11,9 +11,9 @@ import type { Replacement } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
 import type { ExitCause } from '../pods/exit-causes.ts';
-import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
-import { isDataless, livesOnlyIn, safeWithout } from '../pods/member-predicates.ts';
-import { repairHeld } from './repair-budget.ts';
+import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
+import { hasLostData, hasQuorumWithout, isVolumeHeldByPod } from '../pods/member-predicates.ts';
+import { holdRepair } from './repair-budget.ts';
 
 /**
  * The causes that a new volume fixes. The others are omitted on purpose: lack of memory, a full volume, an invalid
@@ -32,9 +32,9 @@ const DAMAGE = new Map<ExitCause, string>([
 export type Damage = { readonly reason: Reason; readonly what: string };
 
 /** The damage that several consecutive starts have reported. One failed start is not enough. */
-const damageSeen = ({ pod }: Slot): Damage | undefined => {
+const reportedDamage = ({ pod }: Slot): Damage | undefined => {
   if (pod === undefined || !isCrashLooping(pod)) return undefined;
-  const cause = lastExitOf(pod)?.reason;
+  const cause = classifyLastExit(pod)?.reason;
   const what = cause === undefined ? undefined : DAMAGE.get(cause);
   const reason = cause === undefined ? undefined : exitReasons[cause];
   return what === undefined || reason === undefined ? undefined : { reason, what };
@@ -44,7 +44,7 @@ const damageSeen = ({ pod }: Slot): Damage | undefined => {
 export const damageOf = (slot: Slot): Damage | undefined => {
   const { entry, member } = slot;
   if (member.deleting || !entry.known || entry.value === undefined || entry.value.isLearner) return undefined;
-  return isDataless(slot) || livesOnlyIn(slot) ? undefined : damageSeen(slot);
+  return hasLostData(slot) || isVolumeHeldByPod(slot) ? undefined : reportedDamage(slot);
 };
 
 /**
@@ -52,22 +52,22 @@ export const damageOf = (slot: Slot): Damage | undefined => {
  * is added. A learner that never joined does not count, because it exits with the same error while it cannot reach its
  * peers.
  */
-export const isRuinedLearner = (slot: Slot): boolean =>
+export const isDamagedLearner = (slot: Slot): boolean =>
   slot.entry.known &&
   slot.entry.value?.isLearner === true &&
   slot.entry.value.name !== '' &&
-  damageSeen(slot) !== undefined;
+  reportedDamage(slot) !== undefined;
 
 /** Whether the user may want to inspect the volume or salvage data from it. */
 export const isWorthKeeping = (cause: string | undefined): boolean =>
   cause === 'VolumeEmpty' || cause === 'DataCorrupt' || cause === 'DataDiffers';
 
-export const damagedData = (s: ClusterState): readonly Replacement[] =>
+export const damagedVoters = (s: ClusterState): readonly Replacement[] =>
   s.occupied.flatMap((slot) => {
     const damage = damageOf(slot);
     if (damage === undefined) return [];
     const { reason, what: why } = damage;
-    const instead = repairHeld(s, slot, reason, why);
-    const safe = safeWithout(s, slot.entry.known ? slot.entry.value?.id : undefined);
+    const instead = holdRepair(s, slot, reason, why);
+    const safe = hasQuorumWithout(s, slot.entry.known ? slot.entry.value?.id : undefined);
     return [{ slot, why, reason: 'ReplacementHeld', cause: reason, safe: safe && instead === undefined, instead }];
   });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseObserved, START } from '../../../test/scenarios/notation.ts';
 import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import { quorumStatus } from '../report/report.ts';
-import { MAX_REPAIRS, mayRepair, repairHeld, withRepair } from './repair-budget.ts';
+import { holdRepair, MAX_REPAIRS, mayRepair, withRepair } from './repair-budget.ts';
 
 /** A cluster whose slot 0 failed `since` seconds ago, or is healthy. */
 const clusterState = (records: string, slot = 'reason=DataCorrupt since=10'): ClusterState =>
@@ -25,7 +25,7 @@ const may = (records: string, slot?: string): unknown => {
 describe('the repair budget', () => {
   it('allows the first repair immediately', () => {
     assert.deepEqual(may(''), { may: 'begin' });
-    assert.equal(repairHeld(clusterState(''), first(clusterState('')), 'DataCorrupt', 'why'), undefined);
+    assert.equal(holdRepair(clusterState(''), first(clusterState('')), 'DataCorrupt', 'why'), undefined);
   });
 
   it('counts each member and each cause separately', () => {
@@ -56,7 +56,7 @@ describe('the repair budget', () => {
       exhausted,
     );
     const s = clusterState(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`);
-    const step = repairHeld(s, first(s), 'DataCorrupt', 'its database is damaged');
+    const step = holdRepair(s, first(s), 'DataCorrupt', 'its database is damaged');
     assert.ok(step?.do === 'AskHuman');
     assert.equal(step.reason, 'RepairExhausted');
     assert.match(step.message, /demo-0 was repaired 3 times for DataCorrupt .*its database is damaged/);
@@ -78,7 +78,7 @@ describe('the repair budget', () => {
 
   it('reports the time of the next repair in a message that is stable until then', () => {
     const s = clusterState('repaired demo-0 DataCorrupt ago=20');
-    const step = repairHeld(s, first(s), 'DataCorrupt', 'its database is damaged');
+    const step = holdRepair(s, first(s), 'DataCorrupt', 'its database is damaged');
     assert.deepEqual(step, {
       do: 'Wait',
       reason: 'RepairDelayed',

@@ -14,7 +14,7 @@ import type { Step } from '../cluster/steps.ts';
 export type RepairRecord = NonNullable<EtcdQuorumStatus['repairs']>[number];
 
 /** A repair counts as successful if the member stays healthy for this long, which resets the count. */
-const HELPED_MS = 3_600_000;
+const RESET_AFTER_HEALTHY_MS = 3_600_000;
 /** After this many unsuccessful repairs of one member for one cause, manual action is required. */
 export const MAX_REPAIRS = 3;
 const BACK_OFF_MS = 60_000;
@@ -33,25 +33,25 @@ const unreadySince = ({ observed }: ClusterState, slot: Slot): Instant => {
  * Whether a repair no longer counts because the member was healthy for long enough afterwards. Its age alone is not
  * enough, or an hour of waiting for the user would allow three more repairs.
  */
-const isOver = (s: ClusterState, { member, lastTime }: RepairRecord): boolean => {
+const isExpired = (s: ClusterState, { member, lastTime }: RepairRecord): boolean => {
   const slot = s.slots.find((one) => one.member.name === member);
   if (slot === undefined) return true;
   const healthyFor = unreadySince(s, slot) - Date.parse(lastTime);
-  return Number.isNaN(healthyFor) || healthyFor > HELPED_MS;
+  return Number.isNaN(healthyFor) || healthyFor > RESET_AFTER_HEALTHY_MS;
 };
 
-const recordOf = (s: ClusterState, member: string, cause: Reason): RepairRecord | undefined =>
-  s.quorum?.status.repairs?.find((one) => one.member === member && one.cause === cause && !isOver(s, one));
+const findRepairRecord = (s: ClusterState, member: string, cause: Reason): RepairRecord | undefined =>
+  s.quorum?.status.repairs?.find((one) => one.member === member && one.cause === cause && !isExpired(s, one));
 
-export type RepairAnswer =
+export type RepairVerdict =
   | { readonly may: 'begin' }
   | { readonly may: 'later'; readonly at: Instant; readonly count: number }
   /** Not until the user sets the `retry` annotation on the EtcdMember. */
   | { readonly may: 'not'; readonly count: number };
 
 /** Whether a repair of this slot for this cause may begin now. */
-export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairAnswer => {
-  const past = recordOf(s, slot.member.name, cause);
+export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairVerdict => {
+  const past = findRepairRecord(s, slot.member.name, cause);
   if (past === undefined || slot.member.retry) return { may: 'begin' };
   const { count } = past;
   if (count >= MAX_REPAIRS) return { may: 'not', count };
@@ -60,28 +60,28 @@ export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairAns
 };
 
 /** The step to execute instead of a repair that may not begin now, or undefined if it may. */
-export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: string): Step | undefined => {
-  const answer = mayRepair(s, slot, cause);
+export const holdRepair = (s: ClusterState, slot: Slot, cause: Reason, why: string): Step | undefined => {
+  const verdict = mayRepair(s, slot, cause);
   const { name } = slot.member;
-  switch (answer.may) {
+  switch (verdict.may) {
     case 'begin':
       return undefined;
     case 'later':
       return wait(
         'RepairDelayed',
-        `${name} was repaired ${answer.count === 1 ? 'once' : `${answer.count} times`} for ${cause} and is still not healthy (${why}); the next repair begins at ${new Date(answer.at).toISOString()}`,
-        Math.max(answer.at - s.observed.now, 1),
+        `${name} was repaired ${verdict.count === 1 ? 'once' : `${verdict.count} times`} for ${cause} and is still not healthy (${why}); the next repair begins at ${new Date(verdict.at).toISOString()}`,
+        Math.max(verdict.at - s.observed.now, 1),
         { members: [name] },
       );
     case 'not':
       return {
         do: 'AskHuman',
         reason: 'RepairExhausted',
-        message: `${name} was repaired ${answer.count} times for ${cause} and is still not healthy (${why}). Fix the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
+        message: `${name} was repaired ${verdict.count} times for ${cause} and is still not healthy (${why}). Fix the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
         details: { members: [name] },
       };
     default:
-      return answer satisfies never;
+      return verdict satisfies never;
   }
 };
 
@@ -90,9 +90,9 @@ export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: stri
  */
 export const withRepair = (s: ClusterState, member: string, cause: Reason): RepairRecord[] => {
   const retried = s.slots.some((slot) => slot.member.name === member && slot.member.retry);
-  const count = retried ? 1 : (recordOf(s, member, cause)?.count ?? 0) + 1;
+  const count = retried ? 1 : (findRepairRecord(s, member, cause)?.count ?? 0) + 1;
   const others = (s.quorum?.status.repairs ?? []).filter(
-    (one) => !(one.member === member && one.cause === cause) && !isOver(s, one),
+    (one) => !(one.member === member && one.cause === cause) && !isExpired(s, one),
   );
   return [...others.slice(1 - MAX_RECORDS), { member, cause, count, lastTime: new Date(s.observed.now).toISOString() }];
 };

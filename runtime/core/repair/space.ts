@@ -5,13 +5,13 @@
  * alarm.
  */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
-import { alarmsIn, hasRoom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
+import { activeAlarms, hasHeadroom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { mayRepair, repairHeld } from './repair-budget.ts';
+import { holdRepair, mayRepair } from './repair-budget.ts';
 
 export type Measured = { readonly slot: Slot; readonly space: Space };
 
@@ -20,7 +20,7 @@ export type Measured = { readonly slot: Slot; readonly space: Space };
  * one commit late and commits nothing while it rejects writes, so a member could otherwise overstate its size and
  * appear full forever.
  */
-const counted = (all: readonly Measured[]): readonly Measured[] => {
+const withSmallestInUse = (all: readonly Measured[]): readonly Measured[] => {
   const [least] = all.map(({ space }) => space.inUse).toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   return least === undefined ? all : all.map(({ slot, space }) => ({ slot, space: { ...space, inUse: least } }));
 };
@@ -28,7 +28,7 @@ const counted = (all: readonly Measured[]): readonly Measured[] => {
 /**
  * All members with their database sizes, the leader last. Undefined unless each is a healthy voter that reports them.
  */
-export const measured = (s: Listed): readonly Measured[] | undefined => {
+export const measureVoters = (s: Listed): readonly Measured[] | undefined => {
   const all: Measured[] = [];
   for (const { id, isLearner } of s.observed.membership.value.members) {
     const slot = s.occupied.find(({ memberID }) => memberID === id);
@@ -36,7 +36,7 @@ export const measured = (s: Listed): readonly Measured[] | undefined => {
     if (isLearner || slot === undefined || space === undefined || !isHealthyVoter(slot)) return undefined;
     all.push({ slot, space });
   }
-  return counted(all).toSorted(
+  return withSmallestInUse(all).toSorted(
     (a, b) =>
       Number(isLeader(s, a.slot)) - Number(isLeader(s, b.slot)) || a.slot.member.ordinal - b.slot.member.ordinal,
   );
@@ -46,8 +46,8 @@ export const measured = (s: Listed): readonly Measured[] | undefined => {
  * Defragments one member at a time, because it is unresponsive meanwhile. The alarm is disarmed only once all have
  * headroom, or etcd would immediately raise it again.
  */
-const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
-  const full = all.filter(({ space }) => !hasRoom(space));
+const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
+  const full = all.filter(({ space }) => !hasHeadroom(space));
   if (full.some(({ space }) => !isFragmented(space))) return undefined;
   const [next] = full;
   if (next === undefined) return disarm(s, all);
@@ -61,22 +61,23 @@ const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined =
     target: slot.member.name,
     pod: named(slot.pod),
     inUse: space.inUse,
-    why: `its database file has grown to ${bytes(space.size)} with a quota of ${bytes(space.quota)}, but only ${bytes(space.inUse)} are in use`,
+    why: `its database file has grown to ${formatBytes(space.size)} with a quota of ${formatBytes(space.quota)}, but only ${formatBytes(space.inUse)} are in use`,
     repair: { member: slot.member.name, cause: 'SpaceFragmented' },
   };
 };
 
-const alarmsOfSpace = (s: ClusterState): readonly EtcdAlarm[] => alarmsIn(s).filter(({ alarm }) => alarm === 'NOSPACE');
+const spaceAlarms = (s: ClusterState): readonly EtcdAlarm[] =>
+  activeAlarms(s).filter(({ alarm }) => alarm === 'NOSPACE');
 
 /**
  * The member whose repair budget is charged for disarming, since a recurring alarm needs manual action. Undefined if
  * the members that raised it have been removed.
  */
 const alarmedMember = (s: ClusterState, all: readonly Measured[]): Slot | undefined =>
-  alarmsOfSpace(s).flatMap(({ memberId }) => all.find(({ slot }) => slot.memberID === memberId)?.slot ?? [])[0];
+  spaceAlarms(s).flatMap(({ memberId }) => all.find(({ slot }) => slot.memberID === memberId)?.slot ?? [])[0];
 
 const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
-  const alarms = alarmsOfSpace(s);
+  const alarms = spaceAlarms(s);
   const one = alarmedMember(s, all);
   if (one !== undefined && mayRepair(s, one, 'SpaceExhausted').may !== 'begin') return undefined;
   return {
@@ -89,20 +90,20 @@ const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => 
 };
 
 export const clearSpaceAlarm: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
-    if (alarmsOfSpace(s).length === 0) return undefined;
-    const all = measured(s);
-    return all === undefined ? undefined : makeRoom(s, all);
+    if (spaceAlarms(s).length === 0) return undefined;
+    const all = measureVoters(s);
+    return all === undefined ? undefined : reclaimSpace(s, all);
   },
 };
 
 /** The step to execute instead of a repair that the repair budget delays or forbids. */
 const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
-  const full = all.filter(({ space: of }) => !hasRoom(of));
+  const full = all.filter(({ space: of }) => !hasHeadroom(of));
   const one = full.length === 0 ? alarmedMember(s, all) : undefined;
   if (one !== undefined) {
-    return repairHeld(
+    return holdRepair(
       s,
       one,
       'SpaceExhausted',
@@ -112,11 +113,11 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
   return full
     .filter(({ space: of }) => isFragmented(of))
     .map(({ slot, space: of }) =>
-      repairHeld(
+      holdRepair(
         s,
         slot,
         'SpaceFragmented',
-        `its database file has grown to ${bytes(of.size)} again, with a quota of ${bytes(of.quota)}`,
+        `its database file has grown to ${formatBytes(of.size)} again, with a quota of ${formatBytes(of.quota)}`,
       ),
     )
     .find((step) => step !== undefined);
@@ -126,9 +127,9 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
  * Requests manual action. Follows all rules that could help, so that it never blocks a rollout that raises the quota.
  */
 export const spaceExhausted: Rule<Listed> = {
-  answer: (s) => {
-    if (alarmsOfSpace(s).length === 0) return undefined;
-    const all = measured(s) ?? [];
+  evaluate: (s) => {
+    if (spaceAlarms(s).length === 0) return undefined;
+    const all = measureVoters(s) ?? [];
     const refused = repairRefused(s, all);
     if (refused !== undefined) return refused;
     const sizes = s.occupied.flatMap((slot) => {
@@ -136,7 +137,7 @@ export const spaceExhausted: Rule<Listed> = {
       return of === undefined
         ? []
         : [
-            `${slot.member.name} uses ${bytes(of.inUse)} of its ${bytes(of.size)} file, with a quota of ${bytes(of.quota)}`,
+            `${slot.member.name} uses ${formatBytes(of.inUse)} of its ${formatBytes(of.size)} file, with a quota of ${formatBytes(of.quota)}`,
           ];
     });
     return {

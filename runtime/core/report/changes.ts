@@ -51,14 +51,14 @@ export const recordedChange = (status: EtcdQuorumStatus | undefined): Change | u
   };
 };
 
-const readySince = ({ member }: Slot): string | undefined => {
+const unreadySince = ({ member }: Slot): string | undefined => {
   const ready = (member.status.conditions ?? []).find(({ type }) => type === 'Ready');
   return ready?.status === 'False' ? ready.lastTransitionTime : undefined;
 };
 
 /** Identifies a restart by the UID of the old Pod or, if that is no longer known, by when the member became unready. */
-const restartedPodOf = (slot: Slot): string =>
-  slot.member.status.podUID ?? `${slot.member.uid}/${slot.incarnation ?? ''}/${readySince(slot) ?? ''}`;
+const restartID = (slot: Slot): string =>
+  slot.member.status.podUID ?? `${slot.member.uid}/${slot.incarnation ?? ''}/${unreadySince(slot) ?? ''}`;
 
 const versionsOf = ({ member }: Slot): Change['versions'] => {
   const { version } = member.status;
@@ -67,23 +67,29 @@ const versionsOf = ({ member }: Slot): Change['versions'] => {
     : { from: version, to: member.spec.version };
 };
 
-const restart = (s: ClusterState, slots: readonly Slot[], kind: string, sameContainer: boolean): Change | undefined => {
+const restartChange = (
+  s: ClusterState,
+  slots: readonly Slot[],
+  kind: string,
+  sameContainer: boolean,
+): Change | undefined => {
   const [first] = slots;
   if (first === undefined) return undefined;
   const versions = versionsOf(first);
-  const away = readySince(first);
+  const unreadyAt = unreadySince(first);
   const container = sameContainer ? `/${first.pod?.container.restarts}` : '';
   return {
-    id: `pod/${restartedPodOf(first)}${container}`,
+    id: `pod/${restartID(first)}${container}`,
     kind: kind === 'Restart' && versions !== undefined ? 'Upgrade' : kind,
-    since: kind === 'Pause' || away === undefined ? s.observed.now : Math.min(s.observed.now, Date.parse(away)),
+    since:
+      kind === 'Pause' || unreadyAt === undefined ? s.observed.now : Math.min(s.observed.now, Date.parse(unreadyAt)),
     targets: slots.map(({ member, incarnation }) => ({ member: member.name, incarnation })),
     ...present({ versions }),
   };
 };
 
 /** The change that this step starts or continues, if none is recorded in the status. */
-export const changeBegunBy = ({ clusterState: s, step }: Decision): Change | undefined => {
+export const changeStartedBy = ({ clusterState: s, step }: Decision): Change | undefined => {
   const withPods = (pods: readonly ObjectName[]): readonly Slot[] =>
     s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
   if (step.do === 'Teardown' && step.of === 'cluster') {
@@ -97,14 +103,14 @@ export const changeBegunBy = ({ clusterState: s, step }: Decision): Change | und
   switch (step.do) {
     case 'DeletePods': {
       const slots = withPods(step.pods);
-      if (step.reason === 'Paused') return restart(s, slots, 'Pause', false);
+      if (step.reason === 'Paused') return restartChange(s, slots, 'Pause', false);
       const upgrade = slots.some((slot) => versionsOf(slot) !== undefined);
       const kind = step.reason === 'RollingOut' ? (upgrade ? 'Upgrade' : 'Rollout') : 'Restart';
-      return restart(s, slots, kind, false);
+      return restartChange(s, slots, kind, false);
     }
     case 'BringUp': {
       const slots = s.occupied.filter(({ member }) => step.places.some((place) => place.member.uid === member.uid));
-      return restart(s, slots, s.quorum?.status.phase === 'Paused' ? 'Resume' : 'Restart', false);
+      return restartChange(s, slots, s.quorum?.status.phase === 'Paused' ? 'Resume' : 'Restart', false);
     }
     case 'DefragmentAsked': {
       const targets = withPods([step.pod]).map(({ member, incarnation }) => ({ member: member.name, incarnation }));
@@ -113,7 +119,7 @@ export const changeBegunBy = ({ clusterState: s, step }: Decision): Change | und
     case 'CloseToClients':
     case 'OpenToClients': {
       const slots = withPods(step.pods).filter(({ member }) => member.status.memberID !== undefined);
-      return restart(s, slots, 'Restart', slots[0]?.pod?.uid === slots[0]?.member.status.podUID);
+      return restartChange(s, slots, 'Restart', slots[0]?.pod?.uid === slots[0]?.member.status.podUID);
     }
     default:
       return undefined;
@@ -134,14 +140,14 @@ export type ChangeOutcome =
   | 'deleted';
 
 /** The outcome of an unrecorded change, or undefined while it is in progress. */
-export const outcomeSeen = ({ kind, targets }: Change, s: ClusterState): ChangeOutcome | undefined => {
+export const observedOutcome = ({ kind, targets }: Change, s: ClusterState): ChangeOutcome | undefined => {
   if (kind === 'Deletion') return undefined;
-  const asked = s.quorum?.spec.replicas;
+  const replicas = s.quorum?.spec.replicas;
   if (kind === 'Pause') {
-    if (asked !== 0) return 'abandoned';
+    if (replicas !== 0) return 'abandoned';
     return s.slots.every(({ member }) => member.pods.length === 0) ? 'stopped' : undefined;
   }
-  if (asked === 0) return 'abandoned';
+  if (replicas === 0) return 'abandoned';
   const present = targets.flatMap(({ member, incarnation }) => {
     const slot = s.occupied.find((one) => one.member.name === member && one.incarnation === incarnation);
     return slot === undefined || s.quorum?.status.operation?.target === member ? [] : [slot];
@@ -151,14 +157,14 @@ export const outcomeSeen = ({ kind, targets }: Change, s: ClusterState): ChangeO
 };
 
 /** The outcome of a recorded change, derived from the executed step and the resulting status. */
-export const outcomeRecorded = (
-  was: Change,
+export const recordedOutcome = (
+  change: Change,
   { step }: Decision,
   after: EtcdQuorumStatus | undefined,
 ): ChangeOutcome => {
   if (step.do === 'EndOperation') return step.outcome;
   if (step.do === 'CompleteRecovery') return 'recovered';
   if (step.do === 'CompleteRestore' || step.do === 'CompleteRestoreInPlace') return 'restored';
-  if (was.kind === 'CaChange' && after?.caChange === undefined) return 'exchanged';
-  return was.kind === 'Bootstrap' && after?.clusterID !== undefined ? 'formed' : 'abandoned';
+  if (change.kind === 'CaChange' && after?.caChange === undefined) return 'exchanged';
+  return change.kind === 'Bootstrap' && after?.clusterID !== undefined ? 'formed' : 'abandoned';
 };

@@ -3,13 +3,13 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import { present } from '../../../api/present.ts';
 import type { Topic } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import { isSame, remembered } from '../quorum-loss/consent.ts';
-import { lastSeenOf, snapshotsOf, survivorsOf } from '../quorum-loss/survivors.ts';
+import { isSameConfirmation, toRecordedConfirmation } from '../quorum-loss/confirmation.ts';
+import { findSnapshots, findSurvivors, lastKnownRevision } from '../quorum-loss/survivors.ts';
 
-const SNAPSHOTS_SHOWN = 3;
+const MAX_SNAPSHOTS_SHOWN = 3;
 
 /** Both lists are sorted by descending revision. The survivor wins a tie, because its data needs no download. */
-const furthestOf = (
+const mostRecentSource = (
   [survivor]: EtcdQuorumStatus['survivors'] & object = [],
   [snapshot]: EtcdQuorumStatus['snapshots'] & object = [],
 ): EtcdQuorumStatus['furthest'] => {
@@ -23,7 +23,7 @@ const furthestOf = (
  * The status fields for a cluster without quorum. The loss stays recorded whichever rule fires in the meantime, because
  * a confirmation is valid only for this loss. The survivors are frozen as last observed, because a recovery stops them.
  */
-export const lossOf = (
+export const buildLossStatus = (
   s: ClusterState,
   about: Topic | undefined,
 ): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'furthest'> => {
@@ -34,18 +34,22 @@ export const lossOf = (
   if (s.observed.membership.known || (status?.loss === undefined && !isLost)) return {};
   const consent = spec?.recovery?.clusterID === s.clusterID ? spec?.recovery : undefined;
   const prior =
-    status?.loss !== undefined ? status.loss.priorConsent : consent === undefined ? undefined : remembered(consent);
-  const last = lastSeenOf(s);
+    status?.loss !== undefined
+      ? status.loss.priorConsent
+      : consent === undefined
+        ? undefined
+        : toRecordedConfirmation(consent);
+  const last = lastKnownRevision(s);
   const loss = {
     since: status?.loss?.since ?? new Date(s.observed.now).toISOString(),
     ...present({
       lastRevision: last === undefined ? undefined : String(last.revision),
       lastSeenAt: last?.at,
-      priorConsent: prior === undefined || !isSame(prior, consent) ? undefined : prior,
+      priorConsent: prior === undefined || !isSameConfirmation(prior, consent) ? undefined : prior,
     }),
   };
-  const snapshots = snapshotsOf(s)
-    .slice(0, SNAPSHOTS_SHOWN)
+  const snapshots = findSnapshots(s)
+    .slice(0, MAX_SNAPSHOTS_SHOWN)
     .map(({ name, revision, takenAt, uri }) => ({
       name,
       revision: String(revision),
@@ -53,7 +57,7 @@ export const lossOf = (
       uri,
     }));
   const survivors = isUntouched
-    ? survivorsOf(s).map(({ slot, revision, source, isLearner }) => ({
+    ? findSurvivors(s).map(({ slot, revision, source, isLearner }) => ({
         member: slot.member.name,
         revision: String(revision),
         source,
@@ -61,7 +65,7 @@ export const lossOf = (
         learner: isLearner,
       }))
     : status?.survivors;
-  const furthest = furthestOf(survivors, snapshots);
+  const furthest = mostRecentSource(survivors, snapshots);
   return {
     loss,
     ...(survivors === undefined || survivors.length === 0 ? {} : { survivors }),

@@ -26,23 +26,23 @@ const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'vol
   });
   return memberReport(s, s.slots[0] ?? assert.fail());
 };
-const holding = (databaseMiB: number, quotaMiB: number) =>
+const podWithDatabase = (databaseMiB: number, quotaMiB: number) =>
   `${SERVING} | space ${databaseMiB}/${databaseMiB}/${quotaMiB}`;
 
 it('warns before a volume that is too small for the quota fills up', () => {
-  assert.equal(reportFor(holding(250, 2048), '1Gi').reason, 'Serving');
-  const { reason, message } = reportFor(holding(280, 2048), '1Gi');
+  assert.equal(reportFor(podWithDatabase(250, 2048), '1Gi').reason, 'Serving');
+  const { reason, message } = reportFor(podWithDatabase(280, 2048), '1Gi');
   assert.equal(reason, 'SpaceLow');
   assert.match(message, /a volume of 1 GiB.*quota of 2 GiB does not protect it: increase spec\.storage\.size/);
 });
 
 it('warns about a tmpfs in the same way', () => {
-  assert.equal(reportFor(holding(40, 2048), '200Mi', 'memory').reason, 'SpaceLow');
+  assert.equal(reportFor(podWithDatabase(40, 2048), '200Mi', 'memory').reason, 'SpaceLow');
 });
 
 it('warns about the quota if that is the smaller limit', () => {
-  assert.equal(reportFor(holding(3000, 4096), '20Gi').reason, 'Serving');
-  assert.match(reportFor(holding(3300, 4096), '20Gi').message, /80% of its quota of 4 GiB$/);
+  assert.equal(reportFor(podWithDatabase(3000, 4096), '20Gi').reason, 'Serving');
+  assert.match(reportFor(podWithDatabase(3300, 4096), '20Gi').message, /80% of its quota of 4 GiB$/);
 });
 
 it('never considers a volume too small for its own default quota', () => {

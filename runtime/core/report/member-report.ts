@@ -1,6 +1,6 @@
 /** Computes a member's state and its EtcdMember status. Like report.ts, it avoids unnecessary status writes. */
 
-import { bytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/bytes.ts';
 import type { MemberDetails } from '../../../api/conditions.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { equalJson } from '../../../api/equal-json.ts';
@@ -8,37 +8,45 @@ import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts'
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { agreementOf, alarmsIn, hasRoom, isNearQuota, type Space, spaceOf, volumeBytes } from '../cluster/alarms.ts';
-import { conditions, shortMessage, truth } from '../cluster/conditions.ts';
+import {
+  activeAlarms,
+  compareHashes,
+  hasHeadroom,
+  isNearQuota,
+  type Space,
+  spaceOf,
+  volumeBytes,
+} from '../cluster/alarms.ts';
+import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { isFailing } from '../pods/crash-loop.ts';
-import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
-import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
-import { fillingLoss, nodeLoss } from '../repair/lost-nodes.ts';
+import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
+import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
+import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 
 /** Grace period for the scheduler and provisioner, during which a Pod without a node or volume is not a problem. */
-const PATIENCE_MS = 4_000;
+const SCHEDULING_GRACE_MS = 4_000;
 
 /**
  * Time allowed for the kubelet to set up a Pod's volume, network and image. Moving a cloud disk can take two minutes.
  */
-const SETUP_MS = 180_000;
+const POD_SETUP_TIMEOUT_MS = 180_000;
 
 /** Time allowed for a container other than etcd to become ready. */
-const OTHER_READY_MS = 120_000;
+const SIDECAR_READY_TIMEOUT_MS = 120_000;
 
 export type MemberReport = {
   readonly phase: NonNullable<EtcdMemberStatus['phase']>;
   readonly reason: Reason;
   readonly message: string;
   /** True if the user may have to act, and false for a transient state. */
-  readonly trouble: boolean;
+  readonly isProblem: boolean;
   /** Undefined if the message was carried over from a status that had no details. */
   readonly details: MemberDetails | undefined;
 };
@@ -47,18 +55,18 @@ const report = (
   phase: MemberReport['phase'],
   reason: Reason,
   message: string,
-  trouble = false,
+  isProblem = false,
   details: MemberDetails = {},
 ): MemberReport => ({
   phase,
   reason,
   message,
-  trouble,
+  isProblem,
   details,
 });
 
 const withoutReplacement = (message: string, shorter: string): MemberDetails =>
-  shorter === message ? {} : { messageWithoutReplacement: shortMessage(shorter) };
+  shorter === message ? {} : { messageWithoutReplacement: truncateMessage(shorter) };
 
 const IMAGE_REASONS = new Set([
   'ErrImagePull',
@@ -69,7 +77,7 @@ const IMAGE_REASONS = new Set([
 ]);
 const CREATE_REASONS = new Set(['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError']);
 
-const limitOf = ({ member }: Slot): string => {
+const describeMemoryLimit = ({ member }: Slot): string => {
   const limit = member.spec.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.memory;
   return limit === undefined
     ? '; the container has no memory limit, so its node ran out of memory'
@@ -77,11 +85,11 @@ const limitOf = ({ member }: Slot): string => {
 };
 
 /** A tmpfs is sized when the Pod is created, and the controller does not delete a Pod that holds in-memory data. */
-const FULL_MEMORY =
+const FULL_TMPFS_HINT =
   '; the data is in memory, so the new size applies only after you delete the Pod, which discards its data. If the other members have no quorum, the cluster must then be recovered from a snapshot';
 
 const hintFor = (slot: Slot, cause: string): string =>
-  cause === 'OutOfMemory' ? limitOf(slot) : cause === 'DiskFull' && slot.volatile ? FULL_MEMORY : '';
+  cause === 'OutOfMemory' ? describeMemoryLimit(slot) : cause === 'DiskFull' && slot.volatile ? FULL_TMPFS_HINT : '';
 
 const exitReport = (
   slot: Slot,
@@ -89,7 +97,7 @@ const exitReport = (
   pod: ObservedPod,
   how: string,
 ): MemberReport | undefined => {
-  const cause = lastExitOf(pod, phase === 'Provisioning');
+  const cause = classifyLastExit(pod, phase === 'Provisioning');
   if (cause === undefined) return undefined;
   const describe = (text: string): string => `etcd in Pod ${pod.name} ${how}: ${text}${hintFor(slot, cause.reason)}`;
   const message = describe(cause.message);
@@ -107,18 +115,21 @@ const EARLY_RESTARTS = 2;
  * With peer TLS, members resolve the name of each new peer, but a Pod's DNS record appears only shortly after its etcd
  * starts. New members are therefore often rejected once, which must not be reported as a failure.
  */
-const isTooEarly = (pod: ObservedPod): boolean =>
-  pod.container.restarts < EARLY_RESTARTS && lastExitOf(pod, true)?.reason === 'PeersNotReached';
+const isWaitingForDns = (pod: ObservedPod): boolean =>
+  pod.container.restarts < EARLY_RESTARTS && classifyLastExit(pod, true)?.reason === 'PeersNotReached';
 
 /** Why a container other than etcd keeps the Pod unready, or undefined while it may still be starting. */
-const otherFailure = (s: ClusterState, { unreadyOther: other, container }: ObservedPod): string | undefined => {
+const otherContainerFailure = (
+  s: ClusterState,
+  { unreadyOther: other, container }: ObservedPod,
+): string | undefined => {
   if (other === undefined) return undefined;
   const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
   if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
     return `container ${name} cannot start: ${waitingMessage}`;
   if (isFailing(other)) return `container ${name} is crash-looping, last exit code ${lastExit?.code}`;
   const runsForMs = s.observed.now - (other.startedAt ?? s.observed.now);
-  return container.ready && runsForMs > OTHER_READY_MS
+  return container.ready && runsForMs > SIDECAR_READY_TIMEOUT_MS
     ? `container ${name} is running but does not become ready`
     : undefined;
 };
@@ -128,13 +139,17 @@ const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.n
   container.state === 'waiting' &&
   container.id === undefined &&
   container.lastExit === undefined &&
-  s.observed.now - scheduledAt > SETUP_MS;
+  s.observed.now - scheduledAt > POD_SETUP_TIMEOUT_MS;
 
 /** Reports a Pod that is blocked by something other than etcd. */
-const heldReport = (s: ClusterState, phase: MemberReport['phase'], pod: ObservedPod): MemberReport | undefined => {
+const blockedPodReport = (
+  s: ClusterState,
+  phase: MemberReport['phase'],
+  pod: ObservedPod,
+): MemberReport | undefined => {
   // A restore runs in the operator's own init containers, which may take long and are reported by the restore.
   if (pod.seed !== undefined && pod.container.id === undefined) return undefined;
-  const failure = otherFailure(s, pod);
+  const failure = otherContainerFailure(s, pod);
   if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
   if (!isStuckInSetup(s, pod)) return undefined;
   const why = "see the Pod's Events for what the kubelet cannot set up";
@@ -150,13 +165,13 @@ const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']
 const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
   const { kind = '', target, incarnation } = s.quorum?.status.operation ?? {};
   const isRestoring = RESTORING.has(kind) && target === slot.member.name && incarnation === slot.incarnation;
-  const loss = isRestoring ? fillingLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
+  const loss = isRestoring ? seedNodeLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
   if (loss === undefined) return undefined;
-  const message = isRestoring ? loss.why : loss.says;
+  const message = isRestoring ? loss.why : loss.message;
   return report(phase, 'NodeLost', message, true, {
     ...present({ node: loss.node }),
     etcdReachable: loss.etcdReachable === true,
-    ...withoutReplacement(message, loss.at === undefined || loss.proven ? message : loss.why),
+    ...withoutReplacement(message, loss.at === undefined || loss.confirmed ? message : loss.why),
   });
 };
 
@@ -166,14 +181,14 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'creating its Pod');
   if (waitsAfterDrain(s, slot))
     return report(phase, 'Restarting', `Pod ${pod.name} is waiting for a node after a drain`);
-  const away = nodeReport(s, slot, phase);
-  if (away !== undefined) return away;
+  const nodeProblem = nodeReport(s, slot, phase);
+  if (nodeProblem !== undefined) return nodeProblem;
   if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is terminating`);
-  const patient = s.observed.now - pod.createdAt < PATIENCE_MS;
-  if (volume?.trouble !== undefined && !patient) {
-    return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.trouble}`, true);
+  const isInGracePeriod = s.observed.now - pod.createdAt < SCHEDULING_GRACE_MS;
+  if (volume?.problem !== undefined && !isInGracePeriod) {
+    return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.problem}`, true);
   }
-  if (pod.unschedulable !== undefined && !patient) {
+  if (pod.unschedulable !== undefined && !isInGracePeriod) {
     return report(phase, 'Unschedulable', `Pod ${pod.name}: ${pod.unschedulable}`, true);
   }
   const { container } = pod;
@@ -194,25 +209,25 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
     );
   }
   // This container has already been verified, so etcd is past startup and its process or disk is hung.
-  if (isProvenStart(pod) && !pod.etcd.known && !pod.ready) {
+  if (isVerifiedStart(pod) && !pod.etcd.known && !pod.ready) {
     return report(phase, 'NotAnswering', `etcd is running in Pod ${pod.name} but does not respond`, true);
   }
-  if (phase === 'Provisioning' && container.state !== 'running' && isTooEarly(pod)) {
+  if (phase === 'Provisioning' && container.state !== 'running' && isWaitingForDns(pod)) {
     return report(
       phase,
       'Starting',
       `Pod ${pod.name} is restarting because the other members could not resolve its DNS name yet`,
     );
   }
-  const ended =
+  const exited =
     container.state !== 'running'
       ? exitReport(slot, phase, pod, `exited with code ${container.lastExit?.code}`)
       : container.restarts > 2 && !pod.ready
         ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
         : undefined;
-  if (ended !== undefined) return ended;
-  const held = heldReport(s, phase, pod);
-  if (held !== undefined) return held;
+  if (exited !== undefined) return exited;
+  const blocked = blockedPodReport(s, phase, pod);
+  if (blocked !== undefined) return blocked;
   return report(
     phase,
     restarting ? 'Restarting' : 'Starting',
@@ -226,15 +241,15 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
  * Warns at 80% of the quota, or of the volume's usable size if that is smaller, because a full volume crashes etcd
  * without raising an alarm.
  */
-const lowSpace = (slot: Slot, space: Space): string | undefined => {
+const lowSpaceWarning = (slot: Slot, space: Space): string | undefined => {
   const volume = volumeBytes(slot);
   const limit = volume === undefined ? space.quota : BigInt(databaseLimitOfVolume(volume));
-  const quota = bytes(space.quota);
+  const quota = formatBytes(space.quota);
   if (volume === undefined || limit >= space.quota) {
     return isNearQuota(space) ? `its database uses more than 80% of its quota of ${quota}` : undefined;
   }
   return isNearQuota({ ...space, quota: limit })
-    ? `its database uses more than 80% of the ${bytes(limit)} that a volume of ${bytes(BigInt(Math.floor(volume)))} can hold after allowing for the write-ahead log and defragmentation, and the quota of ${quota} does not protect it: increase spec.storage.size`
+    ? `its database uses more than 80% of the ${formatBytes(limit)} that a volume of ${formatBytes(BigInt(Math.floor(volume)))} can hold after allowing for the write-ahead log and defragmentation, and the quota of ${quota} does not protect it: increase spec.storage.size`
     : undefined;
 };
 
@@ -245,22 +260,23 @@ const lowSpace = (slot: Slot, space: Space): string | undefined => {
 const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
   const { entry, pod, memberID } = slot;
   if (!entry.known || entry.value?.isLearner !== false || pod?.container.state !== 'running') return undefined;
-  const alarms = alarmsIn(s);
+  const alarms = activeAlarms(s);
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
-    const said = agreementOf(s)?.said.find((one) => one.slot === slot)?.said;
-    const differs = agreementOf(s)?.differing.includes(slot) === true ? ', but the majority has a different hash' : '';
+    const reported = compareHashes(s)?.reported.find((one) => one.slot === slot)?.reported;
+    const differs =
+      compareHashes(s)?.differing.includes(slot) === true ? ', but the majority has a different hash' : '';
     return report(
       'Voter',
       'CorruptAlarm',
-      `etcd rejects all writes because the members' data differs${said === undefined ? '' : `; hash of ${said}${differs}`}`,
+      `etcd rejects all writes because the members' data differs${reported === undefined ? '' : `; hash of ${reported}${differs}`}`,
       true,
     );
   }
   const space = spaceOf(slot);
   if (space === undefined) return undefined;
-  const quota = bytes(space.quota);
+  const quota = formatBytes(space.quota);
   const full = alarms.filter(({ alarm }) => alarm === 'NOSPACE');
-  if (full.some(({ memberId }) => memberId === memberID) || (full.length > 0 && !hasRoom(space))) {
+  if (full.some(({ memberId }) => memberId === memberID) || (full.length > 0 && !hasHeadroom(space))) {
     return report(
       'Voter',
       'SpaceExhausted',
@@ -268,7 +284,7 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
       true,
     );
   }
-  const low = slot.serving && full.length === 0 ? lowSpace(slot, space) : undefined;
+  const low = slot.serving && full.length === 0 ? lowSpaceWarning(slot, space) : undefined;
   return low === undefined ? undefined : report('Voter', 'SpaceLow', low, true);
 };
 
@@ -297,8 +313,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   }
   const origin = operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
   if (origin !== undefined) {
-    const then = s.observed.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
-    return report('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${then}`, true);
+    const remedy = s.observed.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
+    return report('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${remedy}`, true);
   }
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
   if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
@@ -309,8 +325,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   }
   const refusal = refusalOf(slot);
   if (refusal !== undefined && !member.retry && pod?.deleting !== false) {
-    const said = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
-    return { ...report('Failed', refusal, said ?? '', true), details: member.status.readyDetails };
+    const reported = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
+    return { ...report('Failed', refusal, reported ?? '', true), details: member.status.readyDetails };
   }
   if (leaving) {
     return operation.kind === 'ReplaceMember'
@@ -323,7 +339,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (isPaused(s) && s.clusterID !== undefined) {
     return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
   }
-  const begun = member.claimedPod === incarnationName(member.name, incarnation);
+  const hasStarted = member.claimedPod === incarnationName(member.name, incarnation);
   if (slot.serving && !memory && (volume === undefined || volume.deleting)) {
     return report(
       'Voter',
@@ -332,10 +348,10 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
       true,
     );
   }
-  if (s.clusterID !== undefined && begun && memory && isPodless(slot)) {
+  if (s.clusterID !== undefined && hasStarted && memory && isPodless(slot)) {
     return report('Failed', 'MemoryLost', 'its Pod is gone, so its in-memory data is lost', true);
   }
-  if (s.clusterID !== undefined && begun && !memory && (volume === undefined || volume.deleting)) {
+  if (s.clusterID !== undefined && hasStarted && !memory && (volume === undefined || volume.deleting)) {
     return report('Failed', 'VolumeLost', `volume ${incarnationName(member.name, incarnation)} is gone`, true);
   }
   if (pod?.tlsFailure !== undefined) {
@@ -355,7 +371,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   return startingReport(s, slot, s.clusterID !== undefined && joined);
 };
 
-const TROUBLE = new Set<string>([
+const PROBLEM_REASONS = new Set<string>([
   'Unschedulable',
   'VolumeNotProvisioned',
   'VolumeNotGrown',
@@ -388,25 +404,25 @@ const TROUBLE = new Set<string>([
 export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | undefined => {
   const { member, pod, incarnation } = slot;
   const before = member.status;
-  const said = memberReport(s, slot);
+  const reported = memberReport(s, slot);
   const ready = slot.serving && pod?.tlsFailure === undefined;
   const old = before.conditions?.find(({ type }) => type === 'Ready');
-  if (incarnation === undefined && before.phase === undefined && said.phase !== 'Removed') return undefined;
+  if (incarnation === undefined && before.phase === undefined && reported.phase !== 'Removed') return undefined;
   // While a member is starting or restarting, only problems justify a write.
-  const passing =
+  const isTransient =
     !ready &&
-    !said.trouble &&
-    (said.phase === 'Provisioning' || said.phase === 'Restarting' || said.phase === 'Learner');
-  if (passing && before.phase === undefined) return undefined;
-  const wasTrouble = old !== undefined && old.status === 'False' && TROUBLE.has(old.reason);
-  if (passing && old?.status === 'False' && !wasTrouble && before.phase !== 'Paused' && before.phase !== 'Pending')
+    !reported.isProblem &&
+    (reported.phase === 'Provisioning' || reported.phase === 'Restarting' || reported.phase === 'Learner');
+  if (isTransient && before.phase === undefined) return undefined;
+  const wasProblem = old !== undefined && old.status === 'False' && PROBLEM_REASONS.has(old.reason);
+  if (isTransient && old?.status === 'False' && !wasProblem && before.phase !== 'Paused' && before.phase !== 'Pending')
     return undefined;
 
   const clusterUID = s.quorum?.controllerUID ?? before.clusterUID ?? member.firstClusterUID;
   const name = incarnation === undefined ? undefined : incarnationName(member.name, incarnation);
-  const answer = pod?.etcd.known === true ? pod.etcd.value : undefined;
+  const etcdStatus = pod?.etcd.known === true ? pod.etcd.value : undefined;
   const isVoter = slot.entry.known ? slot.entry.value?.isLearner === false : (before.isVoter ?? false);
-  const version = answer?.version ?? (incarnation === before.incarnation ? before.version : undefined);
+  const version = etcdStatus?.version ?? (incarnation === before.incarnation ? before.version : undefined);
   // Record the member ID only after identity verification, because until then the response may come from another
   // cluster.
   const memberID =
@@ -415,7 +431,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
       : undefined;
   const clusterID = s.clusterID !== undefined && slot.identity.is === 'proven' ? s.clusterID : before.clusterID;
   const next: EtcdMemberStatus = {
-    phase: said.phase,
+    phase: reported.phase,
     ...present({ incarnation }),
     ...(memberID === undefined || incarnation === undefined ? {} : { memberID }),
     ...present({ clusterID, clusterUID, podName: name }),
@@ -423,10 +439,10 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
-    ...present({ readyDetails: said.details }),
+    ...present({ readyDetails: reported.details }),
     observedGeneration: member.generation,
-    conditions: conditions(before.conditions, s.observed.now, member.generation, {
-      Ready: { status: truth(ready), reason: said.reason, message: said.message },
+    conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
+      Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },
       Synced: { status: 'True', reason: 'Settled', message: 'this member is managed by the operator' },
     }),
   };

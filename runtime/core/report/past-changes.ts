@@ -1,9 +1,9 @@
 /** Keeps a history of recent operations in the EtcdQuorum, because Kubernetes deletes Events after an hour. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
-import { shortMessage } from '../cluster/conditions.ts';
+import { truncateMessage } from '../cluster/conditions.ts';
 import type { Decision } from '../plan.ts';
-import { outcomeRecorded, recordedChange } from './changes.ts';
+import { recordedChange, recordedOutcome } from './changes.ts';
 
 /** The EtcdQuorum schema has the same limit. */
 export const MAX_PAST_CHANGES = 20;
@@ -27,8 +27,8 @@ export const withPastChange = (
   const { id, kind, target, since, why = 'why' in step ? step.why : undefined } = operation;
   const ended = {
     ...{ id, kind, since, at: new Date(observed.now).toISOString() },
-    outcome: outcomeRecorded(change, decision, after),
-    ...present({ target, why: why === undefined ? undefined : shortMessage(why, MAX_REASON_LENGTH), traceID }),
+    outcome: recordedOutcome(change, decision, after),
+    ...present({ target, why: why === undefined ? undefined : truncateMessage(why, MAX_REASON_LENGTH), traceID }),
   };
   return { ...after, pastChanges: [...pastChanges, ended].slice(-MAX_PAST_CHANGES) };
 };

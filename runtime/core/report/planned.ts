@@ -4,26 +4,26 @@
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
-import { hasOldMembers, wantedSize } from '../cluster/old-members.ts';
+import { desiredSize, hasOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
-import { trustsOthers } from '../updates/rollout.ts';
+import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
 /** How long a member's planned restart may take before the member counts as failed. */
-const RESTART_MS = 300_000;
+const RESTART_TIMEOUT_MS = 300_000;
 
 /** Phases with planned member downtime. Once the old Pod is gone, the phase is the only record that it was planned. */
-const PLANNED = new Set<Phase | undefined>(['Updating', 'Moving', 'Restoring', 'Resuming'] satisfies Phase[]);
+const PLANNED_PHASES = new Set<Phase | undefined>(['Updating', 'Moving', 'Restoring', 'Resuming'] satisfies Phase[]);
 
-const phaseBefore = (s: ClusterState): Phase | undefined => s.quorum?.status.phase;
+const previousPhase = (s: ClusterState): Phase | undefined => s.quorum?.status.phase;
 
 /** Whether the member does not match the spec or trusts the wrong set of CAs. */
 const needsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) ||
-  trustsOthers(s, slot) ||
+  hasOutdatedTrust(s, slot) ||
   (s.quorum !== undefined && slot.member.spec.version !== s.quorum.spec.version);
 
 /** Whether the member needed a restart when its Pod started terminating. */
@@ -52,12 +52,13 @@ export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incar
 const downSince = (s: ClusterState, { member, pod }: Slot): Instant => {
   if (pod !== undefined && !pod.deleting) return pod.createdAt;
   // After a pause, the Ready condition's transition time would be the start of the pause.
-  if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return s.observed.now;
+  if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return s.observed.now;
   const ready = member.status.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : s.observed.now;
 };
 
-const isLate = (s: ClusterState, slot: Slot): boolean => s.observed.now - downSince(s, slot) > RESTART_MS;
+const isRestartOverdue = (s: ClusterState, slot: Slot): boolean =>
+  s.observed.now - downSince(s, slot) > RESTART_TIMEOUT_MS;
 
 /**
  * Whether the member was evicted by a drain and cannot be scheduled yet. This is normal, because a member with a local
@@ -65,17 +66,20 @@ const isLate = (s: ClusterState, slot: Slot): boolean => s.observed.now - downSi
  * because clients have to wait too.
  */
 export const waitsAfterDrain = (s: ClusterState, slot: Slot): boolean =>
-  phaseBefore(s) === 'Moving' && s.occupied.length > 1 && slot.pod?.unschedulable !== undefined && !isLate(s, slot);
+  previousPhase(s) === 'Moving' &&
+  s.occupied.length > 1 &&
+  slot.pod?.unschedulable !== undefined &&
+  !isRestartOverdue(s, slot);
 
 /**
  * Whether the member is voting again after its restart in a rollout. On a busy node, a new Pod's readiness can flap
  * briefly while the next member is already restarting, which would look like two members being down.
  */
-const isBackAlready = (s: ClusterState, slot: Slot): boolean =>
-  phaseBefore(s) === 'Updating' && isHealthyVoter(slot) && !needsRestart(s, slot) && !isLate(s, slot);
+const hasRejoined = (s: ClusterState, slot: Slot): boolean =>
+  previousPhase(s) === 'Updating' && isHealthyVoter(slot) && !needsRestart(s, slot) && !isRestartOverdue(s, slot);
 
 /** The phase that explains a single member's downtime, or undefined if it was not planned. */
-const plannedFor = (s: ClusterState, slot: Slot): Phase | undefined => {
+const plannedPhaseFor = (s: ClusterState, slot: Slot): Phase | undefined => {
   const { pod } = slot;
   if (pod?.deleting === true) {
     if (neededRestart(s, slot)) return 'Updating';
@@ -83,28 +87,30 @@ const plannedFor = (s: ClusterState, slot: Slot): Phase | undefined => {
     return isCordoned(slot) ? 'Moving' : undefined;
   }
   if (pod !== undefined && isTerminal(pod)) return undefined;
-  const before = phaseBefore(s);
-  return PLANNED.has(before) ? before : undefined;
+  const before = previousPhase(s);
+  return PLANNED_PHASES.has(before) ? before : undefined;
 };
 
 /**
  * The phase of a cluster that has no quorum because all members are restarting as planned, either after a pause or
  * because it has only one member. Undefined otherwise, which means that quorum is lost.
  */
-export const plannedOutage = (s: ClusterState, troubled: ReadonlySet<string>): Phase | undefined => {
-  const isOnTime = s.occupied.every((slot) => slot.serving || (!troubled.has(slot.member.name) && !isLate(s, slot)));
+export const plannedOutage = (s: ClusterState, problemMembers: ReadonlySet<string>): Phase | undefined => {
+  const isOnTime = s.occupied.every(
+    (slot) => slot.serving || (!problemMembers.has(slot.member.name) && !isRestartOverdue(s, slot)),
+  );
   if (!isOnTime || s.quorum?.status.operation !== undefined) return undefined;
-  if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return 'Resuming';
+  if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return 'Resuming';
   const [first, second] = s.occupied;
-  return first === undefined || second !== undefined ? undefined : plannedFor(s, first);
+  return first === undefined || second !== undefined ? undefined : plannedPhaseFor(s, first);
 };
 
 /** The phase while all members that are expected to serve do so. */
-const changeUnderWay = (s: ClusterState): Phase => {
+const phaseOfCurrentChange = (s: ClusterState): Phase => {
   const { operation } = s.quorum?.status ?? {};
-  const missing = wantedSize(s) - s.occupied.length;
+  const missing = desiredSize(s) - s.occupied.length;
   const isJoining = operation?.kind === 'AddMember' || missing > 0;
-  const before = phaseBefore(s);
+  const before = previousPhase(s);
   if (isJoining && (before === 'Restoring' || s.occupied.some((slot) => isOfReplacedCluster(s, slot))))
     return 'Restoring';
   // In-memory members are updated by replacement, so members leave and join.
@@ -119,23 +125,23 @@ const changeUnderWay = (s: ClusterState): Phase => {
  * The phase of a bootstrapped cluster with quorum. `down` lists the members that should serve but do not, and the last
  * argument names the members that report a problem.
  */
-export const phaseInService = (s: ClusterState, down: readonly Slot[], troubled: ReadonlySet<string>): Phase => {
+export const phaseInService = (s: ClusterState, down: readonly Slot[], problemMembers: ReadonlySet<string>): Phase => {
   const { operation } = s.quorum?.status ?? {};
   // Crossplane recreates the missing EtcdMembers. During a takeover, the old members are serving.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';
-  if (down.some(({ member }) => troubled.has(member.name))) return 'Degraded';
+  if (down.some(({ member }) => problemMembers.has(member.name))) return 'Degraded';
   if (operation?.kind === 'RestoreInPlace') return 'Restoring';
   const others = down.filter((slot) => !isOfReplacedCluster(s, slot));
   if (others.length < down.length && others.length === 0) return 'Restoring';
-  if (others.length === 0) return changeUnderWay(s);
-  const outage = plannedOutage(s, troubled);
+  if (others.length === 0) return phaseOfCurrentChange(s);
+  const outage = plannedOutage(s, problemMembers);
   if (outage !== undefined) return outage;
-  const [first, second] = others.length > 1 ? others.filter((slot) => !isBackAlready(s, slot)) : others;
-  if (first === undefined || second !== undefined || isLate(s, first)) return 'Degraded';
+  const [first, second] = others.length > 1 ? others.filter((slot) => !hasRejoined(s, slot)) : others;
+  if (first === undefined || second !== undefined || isRestartOverdue(s, first)) return 'Degraded';
   // A rollout replaces in-memory members too, but only a repair records a cause.
   if (operation?.kind === 'ReplaceMember' && operation.target === first.member.name) {
-    const isUpdate = phaseBefore(s) === 'Updating' || neededRestart(s, first);
+    const isUpdate = previousPhase(s) === 'Updating' || neededRestart(s, first);
     return operation.cause === undefined && isUpdate ? 'Updating' : 'Degraded';
   }
-  return plannedFor(s, first) ?? 'Degraded';
+  return plannedPhaseFor(s, first) ?? 'Degraded';
 };

@@ -3,35 +3,35 @@
 import type { ProjectedConditionType } from '../../../api/conditions.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { anotherDatabase, isServedByOthers } from '../bootstrap/foreign-members.ts';
-import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
-import { alarmsIn } from '../cluster/alarms.ts';
+import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
+import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
-import { type Cause, DATA_ELSEWHERE, type StatusInput, summarize } from './status-input.ts';
-import { type Progress, progressOf } from './waiting.ts';
+import { type Cause, DATA_ELSEWHERE_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
+import { evaluateProgress, type Progress } from './waiting.ts';
 
 type State = StatusInput & Progress;
 
 /** How long a seed Pod may wait for its node and volume before that is reported. */
-const RESTORE_PATIENCE_MS = 10_000;
+const RESTORE_GRACE_MS = 10_000;
 
 const available = (state: State): ConditionValue => {
-  const { s, decision, phase, replicas, serving, voters, whole, underway, waiting } = state;
+  const { s, decision, phase, replicas, serving, voters, isReconciled, membershipChange, waiting } = state;
   const { step, about } = decision;
   if (phase === 'Paused')
     return { status: 'False', reason: 'Paused', message: 'replicas is 0: identity and volumes are kept' };
   if (phase === 'QuorumLost') {
-    const otherwise =
+    const fallback =
       about === 'Recovery' ? 'recovery is in progress; see status.operation of the EtcdQuorum' : 'no quorum';
     return {
       status: 'False',
       reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
-      message: 'message' in step ? step.message : otherwise,
+      message: 'message' in step ? step.message : fallback,
       ...present({ details: 'message' in step ? step.details : undefined }),
     };
   }
@@ -43,7 +43,7 @@ const available = (state: State): ConditionValue => {
     return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
   }
   if (s.clusterID !== undefined && serving > 0 && serving >= majority(voters)) {
-    const isResizing = underway !== undefined && !whole && phase !== 'Degraded';
+    const isResizing = membershipChange !== undefined && !isReconciled && phase !== 'Degraded';
     return {
       status: 'True',
       reason: serving >= replicas ? 'QuorumHealthy' : 'QuorumAvailable',
@@ -65,17 +65,20 @@ const available = (state: State): ConditionValue => {
     (phase === 'Degraded' || phase === 'Updating') &&
     s.observed.membership.known &&
     serving > 0 &&
-    alarmsIn(s).length === 0
+    activeAlarms(s).length === 0
   ) {
     const message = `etcd has quorum, but Kubernetes reports Pods as not ready, so the Service routes clients to only ${serving} of ${replicas} members`;
     return { status: 'True', reason: 'PodsNotReady', message };
   }
   // Another operator's members may be serving clients, which this operator does not check.
-  return { ...waiting, status: DATA_ELSEWHERE.has(waiting.reason) && isServedByOthers(s) ? 'Unknown' : 'False' };
+  return {
+    ...waiting,
+    status: DATA_ELSEWHERE_REASONS.has(waiting.reason) && isServedByOthers(s) ? 'Unknown' : 'False',
+  };
 };
 
 /** Whether the current change has exceeded `progressDeadlineSeconds`. */
-const isLate = ({ s: { quorum, observed } }: StatusInput): boolean => {
+const isPastDeadline = ({ s: { quorum, observed } }: StatusInput): boolean => {
   const progressing = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
   if (progressing?.reason === 'DeadlineExceeded') return true;
   const seconds = quorum?.spec.progressDeadlineSeconds ?? 600;
@@ -87,7 +90,7 @@ const isLate = ({ s: { quorum, observed } }: StatusInput): boolean => {
  * after the deadline, because otherwise every step would cost a status write. Starting members and an unreadable member
  * list are covered by other messages.
  */
-const presentWait = ({ decision: { about, step }, waiting }: State): string =>
+const describeCurrentWait = ({ decision: { about, step }, waiting }: State): string =>
   step.do !== 'Wait' ||
   about === 'MemberList' ||
   about === 'StartingMembers' ||
@@ -97,26 +100,26 @@ const presentWait = ({ decision: { about, step }, waiting }: State): string =>
     : `; now: ${step.message}`;
 
 const progressing = (state: State): ConditionValue => {
-  const { s, decision, phase, whole, waiting } = state;
+  const { s, decision, phase, isReconciled, waiting } = state;
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
   // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
   if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
     return { ...decision.step, status: 'True' };
-  if (state.fault?.reason === 'VolumeNotGrown') return { ...state.fault, status: 'False' };
-  const change = whole ? caChangeOf(s) : undefined;
-  if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: caChangeMessage(change) };
-  if (whole || phase === 'Paused') {
+  if (state.error?.reason === 'VolumeNotGrown') return { ...state.error, status: 'False' };
+  const change = isReconciled ? currentCaRotation(s) : undefined;
+  if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: describeCaRotation(change) };
+  if (isReconciled || phase === 'Paused') {
     const reason = phase === 'Paused' ? 'Paused' : 'Settled';
     return { status: 'False', reason, message: 'the cluster matches the spec' };
   }
-  if (!isLate(state)) return { ...waiting, status: 'True' };
-  const message = `the change has exceeded progressDeadlineSeconds: ${waiting.message}${presentWait(state)}`;
+  if (!isPastDeadline(state)) return { ...waiting, status: 'True' };
+  const message = `the change has exceeded progressDeadlineSeconds: ${waiting.message}${describeCurrentWait(state)}`;
   return { status: 'False', reason: 'DeadlineExceeded', message };
 };
 
 /** A risk to clients or data that no individual member reports. */
-const dangerBeside = ({ s, serving, voters }: StatusInput): Cause | undefined => {
-  const other = s.clusterID !== undefined && serving > 0 ? anotherDatabase(s) : undefined;
+const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefined => {
+  const other = s.clusterID !== undefined && serving > 0 ? foreignServiceWarning(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
   return s.observed.budgetTaken === true && voters > 1
     ? {
@@ -131,36 +134,36 @@ const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefin
   const { operation, conditions = [] } = s.quorum?.status ?? {};
   if (operation?.kind !== 'Restore') return undefined;
   const began = Date.parse(operation.since);
-  if (s.observed.now - began < RESTORE_PATIENCE_MS) return undefined;
+  if (s.observed.now - began < RESTORE_GRACE_MS) return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
   // Every retry looks healthy at first. Setting the condition to False would reset an alert's `for` timer, so the alert
   // would never fire.
   const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
   if (before === undefined || operation.step !== 'filling') return undefined;
   const failedAt = Date.parse(before.lastTransitionTime);
-  const isNewTry = allPods(s).every((pod) => pod.deleting || isTerminal(pod) || pod.createdAt >= failedAt);
-  return failedAt > began && isNewTry ? { reason: before.reason as Reason, message: before.message ?? '' } : undefined;
+  const isRetry = allPods(s).every((pod) => pod.deleting || isTerminal(pod) || pod.createdAt >= failedAt);
+  return failedAt > began && isRetry ? { reason: before.reason as Reason, message: before.message ?? '' } : undefined;
 };
 
 const degraded = (state: State): ConditionValue => {
-  const { fault, phase, troubles, waiting } = state;
-  const [trouble] = troubles;
-  if (trouble !== undefined) return { ...summarize(troubles, trouble.said.reason), status: 'True' };
-  if (fault !== undefined) return { ...fault, status: 'True' };
+  const { error, phase, problems, waiting } = state;
+  const [problem] = problems;
+  if (problem !== undefined) return { ...summarizeProblems(problems, problem.report.reason), status: 'True' };
+  if (error !== undefined) return { ...error, status: 'True' };
   if (phase === 'QuorumLost' || phase === 'Degraded') return { ...waiting, status: 'True' };
-  const danger = failingRestore(state) ?? dangerBeside(state);
-  if (danger !== undefined) return { ...danger, status: 'True' };
+  const risk = failingRestore(state) ?? clusterLevelRisk(state);
+  if (risk !== undefined) return { ...risk, status: 'True' };
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member reports a problem' };
 };
 
-const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: State): ConditionValue => {
+const stalled = ({ s, decision: { about, step }, phase, problems, membershipChange }: State): ConditionValue => {
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
   // Members that need manual action. With quorum, the controller replaces an unrecoverable member by itself.
-  const stuck = troubles.find(
-    ({ said }) => REFUSALS.includes(said.reason) || (phase === 'QuorumLost' && said.phase === 'Failed'),
+  const stuck = problems.find(
+    ({ report }) => REFUSALS.includes(report.reason) || (phase === 'QuorumLost' && report.phase === 'Failed'),
   );
-  if (stuck !== undefined) return { ...summarize([stuck], stuck.said.reason), status: 'True' };
-  if (underway?.reason === 'TakeoverConsent') return { ...underway, status: 'True' };
+  if (stuck !== undefined) return { ...summarizeProblems([stuck], stuck.report.reason), status: 'True' };
+  if (membershipChange?.reason === 'TakeoverConsent') return { ...membershipChange, status: 'True' };
   // A single member cannot be replaced until replicas is increased. The cluster is healthy, so no other condition
   // reports this.
   if (about === 'BlockedReplacement' && step.do === 'Wait' && s.occupied.length === 1)
@@ -168,15 +171,15 @@ const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: St
   return { status: 'False', reason: 'Settled', message: 'no manual action is needed' };
 };
 
-const ready = ({ phase, replicas, serving, whole, waiting }: State): ConditionValue => {
-  if (whole)
+const ready = ({ phase, replicas, serving, isReconciled, waiting }: State): ConditionValue => {
+  if (isReconciled)
     return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members are serving` };
   if (phase === 'Paused') return { status: 'False', reason: 'Paused', message: 'replicas is 0' };
   return { ...waiting, status: 'False' };
 };
 
-const synced = ({ s, decision: { about, step }, fault }: State): ConditionValue => {
-  if (fault !== undefined) return { ...fault, status: 'False' };
+const synced = ({ s, decision: { about, step }, error }: State): ConditionValue => {
+  if (error !== undefined) return { ...error, status: 'False' };
   // Report this only if no member responds, because a single timeout is not significant.
   const isCutOff =
     s.clusterID !== undefined &&
@@ -191,7 +194,7 @@ const synced = ({ s, decision: { about, step }, fault }: State): ConditionValue 
 type AlwaysPresent = ProjectedConditionType | 'Ready' | 'Synced';
 
 export const quorumConditions = (input: StatusInput): Readonly<Record<AlwaysPresent, ConditionValue>> => {
-  const state = { ...input, ...progressOf(input) };
+  const state = { ...input, ...evaluateProgress(input) };
   return {
     Available: available(state),
     Progressing: progressing(state),

@@ -8,7 +8,7 @@ import {
   applyCluster,
   emptySimulation,
   observe,
-  pass,
+  reconcile,
   run,
   type Simulation,
   turn,
@@ -45,18 +45,18 @@ describe('the member status', () => {
     const [slot] = clusterState.slots;
     assert.ok(slot?.pod !== undefined);
     assert.equal(memberReport(clusterState, slot).reason, 'OtherContainerFails');
-    const seed = { state: 'running', report: undefined, trouble: undefined, madeFrom: undefined } as const;
-    assert.equal(memberReport(clusterState, { ...slot, pod: { ...slot.pod, seed } }).trouble, false);
+    const seed = { state: 'running', report: undefined, problem: undefined, createdFrom: undefined } as const;
+    assert.equal(memberReport(clusterState, { ...slot, pod: { ...slot.pod, seed } }).isProblem, false);
   });
 
   const recorded = 'formed c1\nwant 1\nlist 0-aaaaa=a1';
   const slot = 'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa';
-  const kept = 'volume aaaaa id=a1';
-  const forming = 'want 1\nattempt 1 0-aaaaa\nslot 0 begun=aaaaa';
+  const keptVolume = 'volume aaaaa id=a1';
+  const bootstrapping = 'want 1\nattempt 1 0-aaaaa\nslot 0 begun=aaaaa';
   const rows: readonly [string, string, { phase: string; reason: string; isProblem: boolean; message: RegExp }][] = [
     [
       'serves',
-      `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
+      `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${keptVolume}`,
       { phase: 'Voter', reason: 'Serving', isProblem: false, message: /serving clients/ },
     ],
     [
@@ -71,37 +71,37 @@ describe('the member status', () => {
     ],
     [
       'is created for the first time',
-      forming,
+      bootstrapping,
       { phase: 'Provisioning', reason: 'Starting', isProblem: false, message: /creating its Pod/ },
     ],
     [
       'is briefly unschedulable',
-      `${forming} | pod aaaaa new age=1 unschedulable="0/3 nodes" | volume aaaaa`,
+      `${bootstrapping} | pod aaaaa new age=1 unschedulable="0/3 nodes" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'Starting', isProblem: false, message: /is starting/ },
     ],
     [
       'stays unschedulable',
-      `${forming} | pod aaaaa new age=9 unschedulable="0/3 nodes" | volume aaaaa`,
+      `${bootstrapping} | pod aaaaa new age=9 unschedulable="0/3 nodes" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'Unschedulable', isProblem: true, message: /0\/3 nodes/ },
     ],
     [
       'has an unprovisioned volume',
-      `${forming} | pod aaaaa new age=9 | volume aaaaa pending trouble="no class fast"`,
+      `${bootstrapping} | pod aaaaa new age=9 | volume aaaaa pending trouble="no class fast"`,
       { phase: 'Provisioning', reason: 'VolumeNotProvisioned', isProblem: true, message: /no class fast/ },
     ],
     [
       'cannot pull its image',
-      `${forming} | pod aaaaa new waiting=ImagePullBackOff message="not found" | volume aaaaa`,
+      `${bootstrapping} | pod aaaaa new waiting=ImagePullBackOff message="not found" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'ImagePullFailed', isProblem: true, message: /not found/ },
     ],
     [
       'cannot create its container',
-      `${forming} | pod aaaaa new waiting=CreateContainerConfigError message="secret missing" | volume aaaaa`,
+      `${bootstrapping} | pod aaaaa new waiting=CreateContainerConfigError message="secret missing" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'ContainerNotCreated', isProblem: true, message: /secret missing/ },
     ],
     [
       'has options that etcd rejects',
-      `${recorded}\n${slot} | pod aaaaa crashed restarts=4 said="unexpected error setting up" | ${kept}`,
+      `${recorded}\n${slot} | pod aaaaa crashed restarts=4 said="unexpected error setting up" | ${keptVolume}`,
       { phase: 'Restarting', reason: 'OptionsRefused', isProblem: true, message: /correct spec\.options/ },
     ],
     [
@@ -111,27 +111,27 @@ describe('the member status', () => {
     ],
     [
       'is restarting',
-      `${recorded}\n${slot} | pod aaaaa running | ${kept}`,
+      `${recorded}\n${slot} | pod aaaaa running | ${keptVolume}`,
       { phase: 'Restarting', reason: 'Restarting', isProblem: false, message: /not ready yet/ },
     ],
     [
       'runs on foreign data',
-      `${recorded}\n${slot} | pod aaaaa running ready | answers c9/a1@9 leader=a1 | ${kept}`,
+      `${recorded}\n${slot} | pod aaaaa running ready | answers c9/a1@9 leader=a1 | ${keptVolume}`,
       { phase: 'Failed', reason: 'ForeignData', isProblem: true, message: /c9.*volume is kept/ },
     ],
     [
       'was stopped for its data',
-      `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=RevisionTooLow | ${kept}`,
+      `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=RevisionTooLow | ${keptVolume}`,
       { phase: 'Failed', reason: 'RevisionTooLow', isProblem: true, message: /./ },
     ],
     [
       'was stopped for its data and its Pod is still terminating',
-      `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=ForeignData | pod aaaaa deleting | ${kept}`,
+      `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=ForeignData | pod aaaaa deleting | ${keptVolume}`,
       { phase: 'Failed', reason: 'ForeignData', isProblem: true, message: /./ },
     ],
     [
       'is retried with its data',
-      `formed c1\nwant 1\nslot 0 retry inc=aaaaa id=a1 phase=Failed reason=ForeignData begun=aaaaa | pod aaaaa running | ${kept}`,
+      `formed c1\nwant 1\nslot 0 retry inc=aaaaa id=a1 phase=Failed reason=ForeignData begun=aaaaa | pod aaaaa running | ${keptVolume}`,
       { phase: 'Restarting', reason: 'Restarting', isProblem: false, message: /./ },
     ],
     [
@@ -146,44 +146,44 @@ describe('the member status', () => {
     ],
     [
       'serves from a volume that is being deleted',
-      `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept} deleting`,
+      `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${keptVolume} deleting`,
       { phase: 'Voter', reason: 'VolumeLost', isProblem: true, message: /lost when its Pod terminates/ },
     ],
     [
       'leaves',
-      `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation RemoveMember demo-0 id=a1\n${slot} | ${kept}`,
+      `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation RemoveMember demo-0 id=a1\n${slot} | ${keptVolume}`,
       { phase: 'Leaving', reason: 'Leaving', isProblem: false, message: /being removed/ },
     ],
     [
       'is replaced',
-      `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation ReplaceMember demo-0 id=a1\n${slot} | ${kept}`,
+      `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation ReplaceMember demo-0 id=a1\n${slot} | ${keptVolume}`,
       { phase: 'Leaving', reason: 'Replacing', isProblem: false, message: /being replaced/ },
     ],
     [
       'is not affected by an unknown operation',
-      `${recorded}\noperation Defragment demo-0\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
+      `${recorded}\noperation Defragment demo-0\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${keptVolume}`,
       { phase: 'Voter', reason: 'Serving', isProblem: false, message: /serving/ },
     ],
     [
       'pauses',
-      `formed c1\nwant 0\n${slot} | ${kept}`,
+      `formed c1\nwant 0\n${slot} | ${keptVolume}`,
       { phase: 'Paused', reason: 'Paused', isProblem: false, message: /kept/ },
     ],
   ];
   for (const [what, notation, { phase, reason, isProblem, message }] of rows) {
     it(`is ${phase}/${reason} when it ${what}`, () => {
-      const said = reportOf(notation);
+      const report = reportOf(notation);
       assert.deepEqual(
-        { phase: said.phase, reason: said.reason, isProblem: said.trouble },
+        { phase: report.phase, reason: report.reason, isProblem: report.isProblem },
         { phase, reason, isProblem },
       );
-      assert.match(said.message, message);
-      assert.ok(said.reason in REASONS);
+      assert.match(report.message, message);
+      assert.ok(report.reason in REASONS);
     });
   }
 });
 
-const three = (also: Readonly<Record<number, string>> = {}): string =>
+const threeMembers = (also: Readonly<Record<number, string>> = {}): string =>
   [
     'formed c1',
     'want 3',
@@ -196,15 +196,15 @@ const three = (also: Readonly<Record<number, string>> = {}): string =>
     ),
   ].join('\n');
 
-const whole = (observed: Observed, fault?: Cause): EtcdQuorumStatus => {
-  const written = quorumStatus(plan(observed), fault);
+const statusFor = (observed: Observed, error?: Cause): EtcdQuorumStatus => {
+  const written = quorumStatus(plan(observed), error);
   assert.ok(written !== undefined);
   return written.status;
 };
 
 describe('the cluster status', () => {
   const silent = (flags: string): string =>
-    three(
+    threeMembers(
       Object.fromEntries(
         ['a', 'b', 'c'].map((x, i) => [
           i,
@@ -214,7 +214,7 @@ describe('the cluster status', () => {
     ).replace(/list .*/, 'list unknown');
 
   it('is Running and Ready while every member serves', () => {
-    const status = whole(parseObserved(three()));
+    const status = statusFor(parseObserved(threeMembers()));
     assert.equal(status.phase, 'Running');
     assert.equal(status.members, '3/3');
     assert.equal(status.leader, 'demo-0');
@@ -224,9 +224,9 @@ describe('the cluster status', () => {
   });
 
   it('is Degraded but Available while a majority serves, and names the failed member', () => {
-    const status = whole(
+    const status = statusFor(
       parseObserved(
-        three({
+        threeMembers({
           2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc crashed exit=137 restarts=3 | volume ccccc id=c1',
         }),
       ),
@@ -241,29 +241,29 @@ describe('the cluster status', () => {
     const changed = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc';
     const volume = 'volume ccccc id=c1';
     /** The phase and the status of the Degraded condition, given that the recorded phase is `before`. */
-    const told = (member: string, before: NonNullable<EtcdQuorumStatus['phase']>, laterMs = 0): string => {
-      const observed = parseObserved(three({ 2: member }));
+    const summarize = (member: string, before: NonNullable<EtcdQuorumStatus['phase']>, laterMs = 0): string => {
+      const observed = parseObserved(threeMembers({ 2: member }));
       assert.ok(observed.quorum !== undefined);
       const quorum = { ...observed.quorum, status: { ...observed.quorum.status, phase: before } };
-      const status = whole({ ...observed, now: observed.now + laterMs, quorum });
+      const status = statusFor({ ...observed, now: observed.now + laterMs, quorum });
       return `${status.phase} ${condition(status, 'Degraded').status}`;
     };
     const starting = `${changed} | pod ccccc running age=1 | ${volume}`;
 
     it('is Updating only if a rollout was already recorded', () => {
-      assert.equal(told(starting, 'Updating'), 'Updating False');
-      assert.equal(told(starting, 'Running'), 'Degraded True');
-      assert.equal(told(starting, 'Degraded'), 'Degraded True');
-      assert.equal(told(`${changed} | ${volume}`, 'Updating'), 'Updating False');
+      assert.equal(summarize(starting, 'Updating'), 'Updating False');
+      assert.equal(summarize(starting, 'Running'), 'Degraded True');
+      assert.equal(summarize(starting, 'Degraded'), 'Degraded True');
+      assert.equal(summarize(`${changed} | ${volume}`, 'Updating'), 'Updating False');
     });
 
     it('is Moving if its Pod terminates on a cordoned node, and Degraded on any other node', () => {
       const leaving = (host: string): string => `${changed} | pod ccccc running deleting host=${host} | ${volume}`;
-      assert.equal(told(leaving('cordoned'), 'Running'), 'Moving False');
-      assert.equal(told(starting, 'Moving'), 'Moving False');
-      assert.equal(told(leaving('ready'), 'Running'), 'Degraded True');
+      assert.equal(summarize(leaving('cordoned'), 'Running'), 'Moving False');
+      assert.equal(summarize(starting, 'Moving'), 'Moving False');
+      assert.equal(summarize(leaving('ready'), 'Running'), 'Degraded True');
       assert.equal(
-        told(leaving('ready'), 'Updating'),
+        summarize(leaving('ready'), 'Updating'),
         'Degraded True',
         'the rollout does not need to restart this member',
       );
@@ -272,15 +272,15 @@ describe('the cluster status', () => {
     it('does not report quorum loss if the only member leaves a cordoned node', () => {
       const only = (host: string): string =>
         `formed c1\nwant 1\nlist unknown\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running deleting host=${host} | volume aaaaa id=a1`;
-      assert.equal(whole(parseObserved(only('cordoned'))).phase, 'Moving');
-      assert.equal(whole(parseObserved(only('ready'))).phase, 'QuorumLost');
+      assert.equal(statusFor(parseObserved(only('cordoned'))).phase, 'Moving');
+      assert.equal(statusFor(parseObserved(only('ready'))).phase, 'QuorumLost');
     });
 
     it('is Degraded after five minutes, or immediately if the member reports a problem', () => {
-      assert.equal(told(starting, 'Updating', 290_000), 'Updating False');
-      assert.equal(told(starting, 'Updating', 310_000), 'Degraded True');
+      assert.equal(summarize(starting, 'Updating', 290_000), 'Updating False');
+      assert.equal(summarize(starting, 'Updating', 310_000), 'Degraded True');
       const pull = `${changed} | pod ccccc new waiting=ImagePullBackOff message="not found" | ${volume}`;
-      assert.equal(told(pull, 'Updating'), 'Degraded True');
+      assert.equal(summarize(pull, 'Updating'), 'Degraded True');
     });
   });
 
@@ -289,10 +289,10 @@ describe('the cluster status', () => {
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running ready voter proven outdated | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
     const starting = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running age=1 | volume ccccc id=c1';
     const progress = (also: Readonly<Record<number, string>>): string => {
-      const observed = parseObserved(three(also));
+      const observed = parseObserved(threeMembers(also));
       assert.ok(observed.quorum !== undefined);
       const quorum = { ...observed.quorum, status: { ...observed.quorum.status, phase: 'Updating' as const } };
-      return condition(whole({ ...observed, quorum }), 'Progressing').message ?? '';
+      return condition(statusFor({ ...observed, quorum }), 'Progressing').message ?? '';
     };
     assert.match(progress({ 0: old(0, 'a'), 1: old(1, 'b'), 2: starting }), /^0 of 3 members run /);
     assert.match(progress({ 0: old(0, 'a'), 1: old(1, 'b') }), /^1 of 3 members run /);
@@ -302,22 +302,25 @@ describe('the cluster status', () => {
   it('is Available if etcd has quorum, even though Kubernetes reports most Pods as not ready', () => {
     const silent = (i: number, x: string): string =>
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running voter proven host=60 | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
-    const available = condition(whole(parseObserved(three({ 1: silent(1, 'b'), 2: silent(2, 'c') }))), 'Available');
+    const available = condition(
+      statusFor(parseObserved(threeMembers({ 1: silent(1, 'b'), 2: silent(2, 'c') }))),
+      'Available',
+    );
     assert.deepEqual([available.status, available.reason], ['True', 'PodsNotReady']);
     assert.match(available.message ?? '', /only 1 of 3 members/);
   });
 
   it('is not Ready during an operation, even if every member serves', () => {
-    const status = whole(parseObserved(`operation AddMember demo-3 inc=ddddd\n${three()}`));
+    const status = statusFor(parseObserved(`operation AddMember demo-3 inc=ddddd\n${threeMembers()}`));
     assert.equal(condition(status, 'Ready').status, 'False');
     assert.equal(condition(status, 'Progressing').status, 'True');
   });
 
   it('reports quorum loss only if neither etcd nor the kubelet contradicts it', () => {
-    const lost = whole(parseObserved(silent('')));
+    const lost = statusFor(parseObserved(silent('')));
     assert.equal(lost.phase, 'QuorumLost');
     assert.equal(condition(lost, 'Available').status, 'False');
-    const cutOff = whole(parseObserved(silent('ready')));
+    const cutOff = statusFor(parseObserved(silent('ready')));
     assert.equal(cutOff.phase, 'Running');
     assert.deepEqual(
       [condition(cutOff, 'Synced').status, condition(cutOff, 'Synced').reason],
@@ -326,20 +329,20 @@ describe('the cluster status', () => {
   });
 
   it('is Stalled if data was rejected, but not if the controller can replace a lost member', () => {
-    const refused = whole(
+    const refused = statusFor(
       parseObserved(
-        three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Failed reason=ForeignData begun=bbbbb | volume bbbbb id=b1' }),
+        threeMembers({ 1: 'slot 1 inc=bbbbb id=b1 phase=Failed reason=ForeignData begun=bbbbb | volume bbbbb id=b1' }),
       ),
     );
     assert.equal(condition(refused, 'Stalled').reason, 'ForeignData');
-    const lost = whole(parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb' })));
+    const lost = statusFor(parseObserved(threeMembers({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb' })));
     assert.equal(condition(lost, 'Stalled').status, 'False');
     assert.equal(condition(lost, 'Degraded').reason, 'VolumeLost');
   });
 
   it("includes the API server's message when a request is rejected", () => {
-    const status = whole(
-      parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
+    const status = statusFor(
+      parseObserved(threeMembers({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
         reason: 'PodRefused',
         message: 'exceeded quota',
@@ -355,11 +358,11 @@ describe('the cluster status', () => {
 
   it('reports DeadlineExceeded after the progress deadline', () => {
     const observed = parseObserved(
-      three({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
+      threeMembers({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
     );
-    const first = whole(observed);
+    const first = statusFor(observed);
     const later = (ms: number): EtcdQuorumStatus =>
-      whole({
+      statusFor({
         ...observed,
         now: observed.now + ms,
         quorum:
@@ -373,11 +376,11 @@ describe('the cluster status', () => {
   });
 
   it('adds what the controller is waiting for once the deadline has passed', () => {
-    const observed = parseObserved(`${three()}\nwant 5`);
-    const first = whole(observed);
+    const observed = parseObserved(`${threeMembers()}\nwant 5`);
+    const first = statusFor(observed);
     const later = (ms: number): string =>
       condition(
-        whole({
+        statusFor({
           ...observed,
           now: observed.now + ms,
           quorum:
@@ -390,19 +393,19 @@ describe('the cluster status', () => {
   });
 
   it('updates lastTransitionTime only when the status changes, not the reason or message', () => {
-    const observed = parseObserved(three());
-    const first = whole(observed);
+    const observed = parseObserved(threeMembers());
+    const first = statusFor(observed);
     const hour = 3_600_000;
-    const with_ = (notation: string): EtcdQuorumStatus => {
+    const statusAfter = (notation: string): EtcdQuorumStatus => {
       const next = parseObserved(notation);
-      return whole({
+      return statusFor({
         ...next,
         now: next.now + hour,
         quorum: next.quorum === undefined ? undefined : { ...next.quorum, status: first },
       });
     };
-    const degraded = with_(
-      three({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
+    const degraded = statusAfter(
+      threeMembers({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
     );
     assert.equal(condition(degraded, 'Available').lastTransitionTime, condition(first, 'Available').lastTransitionTime);
     assert.notEqual(condition(degraded, 'Available').reason, condition(first, 'Available').reason);
@@ -414,8 +417,8 @@ describe('the cluster status', () => {
   });
 
   it('truncates a message that is too long for a condition', () => {
-    const status = whole(
-      parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
+    const status = statusFor(
+      parseObserved(threeMembers({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
         reason: 'PodRefused',
         message: 'x'.repeat(40_000),
@@ -425,8 +428,8 @@ describe('the cluster status', () => {
   });
 
   it('is not rewritten when nothing has changed', () => {
-    const observed = parseObserved(three());
-    const settled = whole(observed);
+    const observed = parseObserved(threeMembers());
+    const settled = statusFor(observed);
     const again = {
       ...observed,
       quorum: observed.quorum === undefined ? undefined : { ...observed.quorum, status: settled },
@@ -446,7 +449,7 @@ describe('the cluster status', () => {
       ) as T;
     const bare = parseObserved(silent(''));
     const observed = { ...bare, lastSeen: { clusterID: 'c1', revision: 41n, at: bare.now - 1_000 } };
-    const lost = whole(observed);
+    const lost = statusFor(observed);
     assert.equal(lost.loss?.lastRevision, '41');
     assert.ok(observed.quorum !== undefined);
     const again = { ...observed, quorum: { ...observed.quorum, status: alphabetical(lost) } };
@@ -461,7 +464,7 @@ const bringUp = (replicas: number, shape: { medium?: 'Memory' }): Simulation => 
   const w = emptySimulation();
   applyCluster(w, replicas, shape);
   for (let i = 0; i < 200; i += 1) {
-    const { decision } = pass(w);
+    const { decision } = reconcile(w);
     const { step } = decision;
     if (step.do === 'Settled' && i > 10) return w;
     if (step.do === 'BringUp') for (const pod of w.pods) pod.lost = true;
@@ -499,7 +502,7 @@ describe('the status write budget', () => {
     const before = structuredClone(w.writes);
     run(w);
     for (let i = 0; i < 100; i += 1) {
-      pass(w);
+      reconcile(w);
       turn(w, 60_000);
     }
     assert.deepEqual(w.writes, before);

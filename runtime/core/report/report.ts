@@ -9,14 +9,14 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
-import { type ConditionValue, conditions, shortMessage } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { oldMembersIn } from '../cluster/old-members.ts';
+import { listedOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
-import { certificateStatus, certificatesSaid } from './certificate-report.ts';
-import { lossOf } from './loss.ts';
+import { certificateStatus, certificatesCondition } from './certificate-report.ts';
+import { buildLossStatus } from './loss.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
 import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
@@ -27,16 +27,16 @@ import { buildStatusInput, type Cause, type StatusInput } from './status-input.t
  */
 const preparedMinor = (s: ClusterState, { spec, status }: ObservedQuorum): string | undefined => {
   const minor = minorOf(spec.version);
-  const answers = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : []));
-  if (answers.length === s.occupied.length) {
-    const ahead = answers.some((version) => compareMinors(version, spec.version) > 0);
+  const versions = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : []));
+  if (versions.length === s.occupied.length) {
+    const ahead = versions.some((version) => compareMinors(version, spec.version) > 0);
     return ahead && isPreparedFor(s, spec.version) ? minor : undefined;
   }
   return status.downgradableTo === minor ? minor : undefined;
 };
 
 /** Names of the voters or the learners, or undefined if the member list is unknown. */
-const listed = (s: ClusterState, learners: boolean): string[] | undefined =>
+const listMemberNames = (s: ClusterState, learners: boolean): string[] | undefined =>
   s.observed.membership.known
     ? s.occupied.flatMap(({ entry, member }) =>
         entry.known && entry.value?.isLearner === learners ? [member.name] : [],
@@ -48,17 +48,17 @@ const takingOver = (s: ClusterState): EtcdQuorumStatus['takingOver'] => {
   const record = s.quorum?.status.takingOver;
   return record === undefined || !s.observed.membership.known
     ? record
-    : { ...record, oldMembers: oldMembersIn(s).map(({ id, name }) => ({ id, name })) };
+    : { ...record, oldMembers: listedOldMembers(s).map(({ id, name }) => ({ id, name })) };
 };
 
-const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus => {
+const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus => {
   const { s, decision, phase, replicas, serving } = input;
   const { step, rule, about, sketch } = decision;
   const { status: before, generation } = quorum;
   const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
   const values: Partial<Record<ConditionType<'EtcdQuorum'>, ConditionValue>> = {
     ...quorumConditions(input),
-    ...present({ CertificatesValid: certificatesSaid(s), SecurityEnforced: securityCondition(s) }),
+    ...present({ CertificatesValid: certificatesCondition(s), SecurityEnforced: securityCondition(s) }),
   };
   return {
     ...present({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),
@@ -69,8 +69,8 @@ const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus 
       version: runningVersions(s) ?? before.version,
       downgradableTo: preparedMinor(s, quorum),
       leader: phase === 'Paused' ? undefined : leader,
-      voters: listed(s, false) ?? before.voters,
-      learners: listed(s, true) ?? before.learners,
+      voters: listMemberNames(s, false) ?? before.voters,
+      learners: listMemberNames(s, true) ?? before.learners,
       bootstrap: before.bootstrap,
       restored: before.restored,
       takingOver: takingOver(s),
@@ -81,18 +81,18 @@ const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus 
       pastChanges: before.pastChanges,
     }),
     // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
-    ...lossOf(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
+    ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
     ...present({ recovered: before.recovered, repairs: before.repairs }),
     decision: {
       at: new Date(s.observed.now).toISOString(),
       rule,
       seen: sketch,
-      next: shortMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
+      next: truncateMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
     },
     ...certificateStatus(s),
     ...present({ authEnabled: before.authEnabled }),
     observedGeneration: generation,
-    conditions: conditions(before.conditions, s.observed.now, generation, values),
+    conditions: buildConditions(before.conditions, s.observed.now, generation, values),
     conditionDetails: Object.entries(values).flatMap(([type, { details }]) =>
       details === undefined ? [] : [{ type, ...details }],
     ),
@@ -100,7 +100,7 @@ const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus 
 };
 
 /** The fields whose change always justifies a write. */
-const essence = (status: EtcdQuorumStatus) => ({
+const essentialFields = (status: EtcdQuorumStatus) => ({
   phase: status.phase,
   clusterID: status.clusterID,
   clusterUID: status.clusterUID,
@@ -114,7 +114,7 @@ const essence = (status: EtcdQuorumStatus) => ({
 });
 
 /** The fields whose change justifies a write once the cluster has bootstrapped. */
-const detail = (status: EtcdQuorumStatus): unknown => ({
+const detailFields = (status: EtcdQuorumStatus): unknown => ({
   members: status.members,
   version: status.version,
   leader: status.leader,
@@ -129,12 +129,12 @@ const detail = (status: EtcdQuorumStatus): unknown => ({
 });
 
 /**
- * The fields of {@link essence} that users or tools wait for, so that changes are written immediately. Two changes are
+ * The fields of {@link essentialFields} that users or tools wait for, so that changes are written immediately. Two changes are
  * not urgent: a bootstrapping cluster reaching quorum before all members serve, and the generation change caused by the
  * controller writing the PodDisruptionBudget's name into the EtcdQuorum.
  */
-const awaited = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown => {
-  const { generation: _, conditions: all, ...rest } = essence(status);
+const urgentFields = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown => {
+  const { generation: _, conditions: all, ...rest } = essentialFields(status);
   return { ...rest, conditions: isBootstrapping ? all.filter(([type]) => type !== 'Available') : all };
 };
 
@@ -145,17 +145,17 @@ const awaited = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown =>
  */
 export const quorumStatus = (
   decision: Decision,
-  fault?: Cause,
+  error?: Cause,
 ): { readonly status: EtcdQuorumStatus; readonly urgent: boolean } | undefined => {
   const { quorum } = decision.clusterState;
   if (quorum === undefined || quorum.deleting) return undefined;
   const before = quorum.status;
-  const status = statusOf(buildStatusInput(decision, quorum, fault), quorum);
-  if (!equalJson(essence(status), essence(before))) {
+  const status = buildStatus(buildStatusInput(decision, quorum, error), quorum);
+  if (!equalJson(essentialFields(status), essentialFields(before))) {
     const isBootstrapping = status.phase === 'Bootstrapping' && before.phase === 'Bootstrapping';
-    return { status, urgent: !equalJson(awaited(status, isBootstrapping), awaited(before, isBootstrapping)) };
+    return { status, urgent: !equalJson(urgentFields(status, isBootstrapping), urgentFields(before, isBootstrapping)) };
   }
-  return status.phase === 'Bootstrapping' || equalJson(detail(status), detail(before))
+  return status.phase === 'Bootstrapping' || equalJson(detailFields(status), detailFields(before))
     ? undefined
     : { status, urgent: false };
 };

@@ -13,22 +13,22 @@ export type Cause = { readonly reason: Reason; readonly message: string; readonl
 
 export type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
-type MemberProblem = { readonly name: string; readonly said: MemberReport };
+type MemberProblem = { readonly name: string; readonly report: MemberReport };
 
 export type StatusInput = {
   readonly s: ClusterState;
   readonly decision: Decision;
   /** Why the API server or etcd rejected the step. */
-  readonly fault: Cause | undefined;
+  readonly error: Cause | undefined;
   readonly phase: Phase;
   readonly replicas: number;
   readonly serving: number;
   readonly voters: number;
-  readonly troubles: readonly MemberProblem[];
+  readonly problems: readonly MemberProblem[];
 };
 
 /** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
-export const DATA_ELSEWHERE = new Set<string>([
+export const DATA_ELSEWHERE_REASONS = new Set<string>([
   'ForeignMembers',
   'EtcdMemberMissing',
   'TakeoverBlocked',
@@ -39,7 +39,7 @@ export const DATA_ELSEWHERE = new Set<string>([
  * Whether this is a new voter that the kubelet has not yet reported as ready while the next member is being added.
  * Without this exception, the cluster would briefly be Degraded after each new member.
  */
-const isNewcomer = (s: ClusterState, { member, identity, pod }: Slot): boolean =>
+const isNewVoter = (s: ClusterState, { member, identity, pod }: Slot): boolean =>
   s.quorum?.status.operation?.kind === 'AddMember' &&
   identity.is === 'proven' &&
   pod?.deleting === false &&
@@ -47,17 +47,17 @@ const isNewcomer = (s: ClusterState, { member, identity, pod }: Slot): boolean =
     ['Pending', 'Removed', 'Provisioning', 'Learner'].includes(member.status.phase));
 
 /** Whether the member is joining or leaving because of scaling, in which case it is not expected to serve. */
-const isComingOrGoing = (s: ClusterState, slot: Slot): boolean => {
+const isJoiningOrLeaving = (s: ClusterState, slot: Slot): boolean => {
   const { kind, target } = s.quorum?.status.operation ?? {};
   const isTarget = (kind === 'AddMember' || kind === 'RemoveMember') && target === slot.member.name;
-  return isTarget || isNewcomer(s, slot);
+  return isTarget || isNewVoter(s, slot);
 };
 
-const phaseOf = ({ s, decision, replicas, serving, troubles }: Omit<StatusInput, 'phase'>): Phase => {
+const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<StatusInput, 'phase'>): Phase => {
   const { step, about } = decision;
   const { operation, bootstrap, phase } = s.quorum?.status ?? {};
   // The controller has created nothing for this cluster yet, although another operator may be serving its data.
-  if ('reason' in step && DATA_ELSEWHERE.has(step.reason)) return 'Pending';
+  if ('reason' in step && DATA_ELSEWHERE_REASONS.has(step.reason)) return 'Pending';
   if (s.clusterID === undefined) {
     if (step.do === 'AskHuman') return 'Failed';
     if (bootstrap !== undefined || (about === 'RestoreAtStart' && operation !== undefined)) return 'Bootstrapping';
@@ -66,8 +66,8 @@ const phaseOf = ({ s, decision, replicas, serving, troubles }: Omit<StatusInput,
   if (isPaused(s)) return 'Paused';
   // A deleted cluster is resuming from its retained volumes.
   if (s.quorum?.status.returning !== undefined) return 'Resuming';
-  const troubled = new Set(troubles.map(({ name }) => name));
-  const outage = about === 'QuorumLost' && step.do !== 'AskHuman' ? plannedOutage(s, troubled) : undefined;
+  const problemMembers = new Set(problems.map(({ name }) => name));
+  const outage = about === 'QuorumLost' && step.do !== 'AskHuman' ? plannedOutage(s, problemMembers) : undefined;
   if (outage !== undefined) return outage;
   // This status is written together with the new cluster ID, after which only the other members have to be added.
   if (step.do === 'CompleteRecovery' && operation === undefined) return 'Restoring';
@@ -80,38 +80,38 @@ const phaseOf = ({ s, decision, replicas, serving, troubles }: Omit<StatusInput,
   if (phase === 'Bootstrapping' && serving < replicas && serving < s.occupied.length) return 'Bootstrapping';
   return phaseInService(
     s,
-    s.occupied.filter((slot) => !slot.serving && !isComingOrGoing(s, slot)),
-    troubled,
+    s.occupied.filter((slot) => !slot.serving && !isJoiningOrLeaving(s, slot)),
+    problemMembers,
   );
 };
 
 export const buildStatusInput = (
   decision: Decision,
   { spec, status }: ObservedQuorum,
-  fault: Cause | undefined,
+  error: Cause | undefined,
 ): StatusInput => {
   const { clusterState: s } = decision;
   const { membership } = s.observed;
   const input: Omit<StatusInput, 'phase'> = {
     s,
     decision,
-    fault,
+    error,
     replicas: spec.replicas,
     serving: s.occupied.filter(({ serving }) => serving).length,
     voters: membership.known
       ? membership.value.members.filter(({ isLearner }) => !isLearner).length
       : (status.voters?.length ?? spec.replicas),
-    troubles: s.slots.flatMap((slot): MemberProblem[] => {
-      const said = memberReport(s, slot);
-      return said.trouble ? [{ name: slot.member.name, said }] : [];
+    problems: s.slots.flatMap((slot): MemberProblem[] => {
+      const report = memberReport(s, slot);
+      return report.isProblem ? [{ name: slot.member.name, report }] : [];
     }),
   };
-  return { ...input, phase: phaseOf(input) };
+  return { ...input, phase: determinePhase(input) };
 };
 
 /** Summarizes the problems of these members in one condition. The first one provides the reason. */
-export const summarize = (troubles: StatusInput['troubles'], reason: Reason): Cause => ({
+export const summarizeProblems = (problems: StatusInput['problems'], reason: Reason): Cause => ({
   reason,
-  message: troubles.map(({ name, said }) => `${name}: ${said.message}`).join('; '),
-  details: { members: troubles.map(({ name }) => name), summarizesMembers: true },
+  message: problems.map(({ name, report }) => `${name}: ${report.message}`).join('; '),
+  details: { members: problems.map(({ name }) => name), summarizesMembers: true },
 });

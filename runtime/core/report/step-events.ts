@@ -11,7 +11,7 @@ import type { Step, StepOf } from '../cluster/steps.ts';
  * Steps that discard data or replace a cluster with the user's confirmation. They tend to follow a long incident, when
  * the cluster's Events are already being rate-limited, so their Events bypass the limit.
  */
-export const ESSENTIAL: ReadonlySet<Step['do']> = new Set([
+export const ESSENTIAL_STEPS: ReadonlySet<Step['do']> = new Set([
   'BeginRecovery',
   'CompleteRecovery',
   'AbandonRecovery',
@@ -22,9 +22,9 @@ export const ESSENTIAL: ReadonlySet<Step['do']> = new Set([
   'Teardown',
 ]);
 
-type Words = { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
+type StepEvent = { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
 
-const volumesStay = ({ volumes }: StepOf<'Teardown'>): Words | undefined => {
+const volumesRetainedEvent = ({ volumes }: StepOf<'Teardown'>): StepEvent | undefined => {
   const [first] = volumes.flatMap(({ retain }) => (retain?.of === undefined ? [] : [retain]));
   if (first === undefined) return undefined;
   const end = first.until === undefined ? 'until you delete them' : `until ${new Date(first.until).toISOString()}`;
@@ -36,7 +36,7 @@ const volumesStay = ({ volumes }: StepOf<'Teardown'>): Words | undefined => {
 };
 
 /** The Event for a step. Repeated and preparatory steps have none. */
-export const wordsFor = (step: Step): Words | undefined => {
+export const eventForStep = (step: Step): StepEvent | undefined => {
   switch (step.do) {
     case 'RecordAttempt':
       return {
@@ -261,21 +261,21 @@ export const wordsFor = (step: Step): Words | undefined => {
         message: 'setting the root password to the one in the Secret',
       };
     case 'UseCertificate': {
-      const { what, from, authority } = step;
+      const { what, from, authority: ca } = step;
       // A plain renewal needs no action and may happen as often as every minute, so it has no Event.
-      if (authority === undefined) return undefined;
-      const words = {
+      if (ca === undefined) return undefined;
+      const messages = {
         begin: '',
-        widen: `Secret ${from}: members now also trust ${authority}`,
-        'pass on': `Secret ${from}: all members trust ${authority}, so they now receive the certificate that it issued`,
-        narrow: `Secret ${from}: all members present the new certificate, so they no longer need to trust ${authority}`,
+        widen: `Secret ${from}: members now also trust ${ca}`,
+        'pass on': `Secret ${from}: all members trust ${ca}, so they now receive the certificate that it issued`,
+        narrow: `Secret ${from}: all members present the new certificate, so they no longer need to trust ${ca}`,
       } as const;
-      return { type: 'Normal', reason: 'CaChanging', message: words[what] };
+      return { type: 'Normal', reason: 'CaChanging', message: messages[what] };
     }
     case 'LetGo':
       return { type: 'Warning', reason: 'Orphaned', message: step.why };
     case 'Teardown':
-      if (step.volumes.some(({ retain }) => retain !== undefined)) return volumesStay(step);
+      if (step.volumes.some(({ retain }) => retain !== undefined)) return volumesRetainedEvent(step);
       return step.pods.length > 0 ? { type: 'Normal', reason: 'Deleting', message: step.why } : undefined;
     default:
       return undefined;

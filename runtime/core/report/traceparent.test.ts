@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parentOf, parseTraceparent } from './traceparent.ts';
+import { parseTraceparent, readTraceParent } from './traceparent.ts';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const spanId = '00f067aa0ba902b7';
@@ -34,18 +34,18 @@ describe('the parent of a change', () => {
   const own = `00-${traceId}-1111111111111111-01`;
 
   it("comes from the operator's annotation first, because a tool may set the plain one on every object", () => {
-    const parent = parentOf({ traceparent: plain, 'etcd-operator.cozystack.io/traceparent': own });
+    const parent = readTraceParent({ traceparent: plain, 'etcd-operator.cozystack.io/traceparent': own });
     assert.deepEqual(parent, { context: { traceId, spanId: '1111111111111111', sampled: true } });
   });
 
   it('falls back to the plain annotation', () => {
-    assert.deepEqual(parentOf({ traceparent: plain }), { context: { traceId, spanId, sampled: true } });
+    assert.deepEqual(readTraceParent({ traceparent: plain }), { context: { traceId, spanId, sampled: true } });
   });
 
   it('is reported as invalid rather than absent, so that the user can correct it', () => {
-    const parent = parentOf({ traceparent: plain, 'etcd-operator.cozystack.io/traceparent': 'yes' });
+    const parent = readTraceParent({ traceparent: plain, 'etcd-operator.cozystack.io/traceparent': 'yes' });
     assert.deepEqual(parent, { invalid: { annotation: 'etcd-operator.cozystack.io/traceparent', value: 'yes' } });
   });
 
-  it('is undefined without annotations', () => assert.equal(parentOf({}), undefined));
+  it('is undefined without annotations', () => assert.equal(readTraceParent({}), undefined));
 });

@@ -23,7 +23,7 @@ export type Parent =
   /** The annotation exists, but its value is not a traceparent. */
   | { readonly invalid: { readonly annotation: string; readonly value: string } };
 
-export const parentOf = (annotations: Readonly<Record<string, string>>): Parent | undefined => {
+export const readTraceParent = (annotations: Readonly<Record<string, string>>): Parent | undefined => {
   for (const annotation of TRACEPARENT_ANNOTATIONS) {
     const value = annotations[annotation];
     if (value === undefined) continue;

@@ -1,28 +1,28 @@
 /** Determines whether a cluster matches its spec and, if not, why. */
 import type { Reason } from '../../../api/reasons.ts';
-import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
-import { alarmsIn } from '../cluster/alarms.ts';
+import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import { hasConsent, hasOldMembers, isGivenBack } from '../cluster/old-members.ts';
+import { hasOldMembers, isTakeoverConfirmed, isTakeoverRolledBack } from '../cluster/old-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { isOutdated } from '../pods/outdated.ts';
-import { advice } from '../quorum-loss/recovery-options.ts';
-import { trustsOthers } from '../updates/rollout.ts';
+import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
+import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authGap } from './security.ts';
-import { type Cause, DATA_ELSEWHERE, type Phase, type StatusInput, summarize } from './status-input.ts';
+import { type Cause, DATA_ELSEWHERE_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
 
 /** Reasons for unreachable members. During quorum loss they only restate the loss itself. */
-const AWAY = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
+const UNREACHABLE_REASONS = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
 
 const SLOW_JOIN_MS = 30_000;
 
 /** The phases in which all members serve, except those that the controller has stopped on purpose. */
-const COMPLETE = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
+const SERVING_PHASES = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
 
 /** What a joining member is waiting for. Most members join within seconds, so a slow join justifies a status write. */
-const slowJoin = ({ s, decision: { step } }: StatusInput): string => {
+const describeSlowJoin = ({ s, decision: { step } }: StatusInput): string => {
   const since = s.quorum?.status.operation?.since;
   const isSlow = since !== undefined && s.observed.now - Date.parse(since) > SLOW_JOIN_MS;
   return isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
@@ -31,7 +31,7 @@ const slowJoin = ({ s, decision: { step } }: StatusInput): string => {
 /**
  * The progress of a takeover. Undefined if there is none, or if the user has chosen to keep the old members for now.
  */
-const takeoverOf = (input: StatusInput): Cause | undefined => {
+const takeoverProgress = (input: StatusInput): Cause | undefined => {
   const { s, replicas } = input;
   const { step } = input.decision;
   if (!hasOldMembers(s)) return undefined;
@@ -39,18 +39,18 @@ const takeoverOf = (input: StatusInput): Cause | undefined => {
   if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
   const { takingOver: { oldMembers = [], size = 0, clusterID = '' } = {} } = s.quorum?.status ?? {};
   const reason = 'TakingOver';
-  if (isGivenBack(s)) {
+  if (isTakeoverRolledBack(s)) {
     return { reason, message: 'the takeover is no longer confirmed in the spec, so the new members are being removed' };
   }
-  if (!hasConsent(s)) {
+  if (!isTakeoverConfirmed(s)) {
     const message = `${size - oldMembers.length} of ${size} old members have been removed, so the takeover cannot be undone; set spec.takeover.clusterID to "${clusterID}" again to complete it`;
     return { reason: 'TakeoverConsent', message };
   }
-  const stay = s.quorum?.spec.takeover?.keepOldMembers === true;
-  if (stay && s.occupied.length >= replicas) return undefined;
+  const keepsOldMembers = s.quorum?.spec.takeover?.keepOldMembers === true;
+  if (keepsOldMembers && s.occupied.length >= replicas) return undefined;
   return {
     reason,
-    message: `new members are joining the existing cluster${stay ? '' : ', after which its old members will be removed'}${slowJoin(input)}`,
+    message: `new members are joining the existing cluster${keepsOldMembers ? '' : ', after which its old members will be removed'}${describeSlowJoin(input)}`,
   };
 };
 
@@ -59,12 +59,12 @@ const takeoverOf = (input: StatusInput): Cause | undefined => {
  * budget (see docs/design/architecture.md#circuit-breaker-and-write-budget). Other status fields show the member count
  * and the next member.
  */
-const underwayOf = (input: StatusInput): Cause | undefined => {
+const membershipChangeProgress = (input: StatusInput): Cause | undefined => {
   const { s, phase, replicas } = input;
   const { kind, target } = s.quorum?.status.operation ?? {};
-  const takeover = takeoverOf(input);
+  const takeover = takeoverProgress(input);
   if (takeover !== undefined) return takeover;
-  const missing = s.clusterID !== undefined && COMPLETE.has(phase) ? replicas - s.occupied.length : 0;
+  const missing = s.clusterID !== undefined && SERVING_PHASES.has(phase) ? replicas - s.occupied.length : 0;
   if (kind === 'RemoveOrphan') {
     const message = `etcd still lists ${target}, which no longer exists; removing it from the member list`;
     return { reason: 'MemberListOrphan', message };
@@ -76,7 +76,7 @@ const underwayOf = (input: StatusInput): Cause | undefined => {
       details: { members: target === undefined ? [] : [target] },
     };
   if (kind === 'AddMember' || missing > 0) {
-    return { reason: 'Adding', message: `scaling up to ${replicas} members${slowJoin(input)}` };
+    return { reason: 'Adding', message: `scaling up to ${replicas} members${describeSlowJoin(input)}` };
   }
   if (kind === 'RemoveMember' || missing < 0) {
     return { reason: 'Removing', message: `scaling down to ${replicas} ${replicas === 1 ? 'member' : 'members'}` };
@@ -85,7 +85,7 @@ const underwayOf = (input: StatusInput): Cause | undefined => {
 };
 
 /** The message stays constant during the restore, unless a step is blocked by something else. */
-const restoringInPlace = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
+const restoreProgress = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
   const { operation, restoring } = s.quorum?.status ?? {};
   if (operation?.kind !== 'RestoreInPlace') return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
@@ -115,21 +115,21 @@ const countOutdated = ({ quorum, occupied }: ClusterState): number =>
  * Reports rollout progress. A member counts once it serves again, so the message changes once per member. For a
  * restarting member, the recorded version shows what it ran before.
  */
-const updating = (s: ClusterState): Cause => {
+const rolloutProgress = (s: ClusterState): Cause => {
   const { occupied, quorum } = s;
   if (countOutdated(s) === 0) {
-    const change = caChangeOf(s);
-    if (change !== undefined) return { reason: 'CaChanging', message: caChangeMessage(change) };
+    const change = currentCaRotation(s);
+    if (change !== undefined) return { reason: 'CaChanging', message: describeCaRotation(change) };
     // While the last member restarts, the rotation is no longer visible on any running member.
     const before = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
     if (before?.reason === 'CaChanging') return { reason: 'CaChanging', message: before.message ?? '' };
   }
   const version = quorum?.spec.version;
   const isDone = (slot: Slot): boolean =>
-    slot.serving && !isOutdated(slot) && !trustsOthers(s, slot) && slot.member.spec.version === version;
-  const runs = ({ pod, serving, member }: Slot): string | undefined =>
+    slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot) && slot.member.spec.version === version;
+  const runningVersion = ({ pod, serving, member }: Slot): string | undefined =>
     serving && pod?.etcd.known === true ? pod.etcd.value.version : member.status.version;
-  const isUpgrade = occupied.some((slot) => runs(slot) !== undefined && runs(slot) !== version);
+  const isUpgrade = occupied.some((slot) => runningVersion(slot) !== undefined && runningVersion(slot) !== version);
   const what = isUpgrade ? `etcd ${version}` : 'the current spec';
   return {
     reason: 'RollingOut',
@@ -140,7 +140,7 @@ const updating = (s: ClusterState): Cause => {
 /** Alarms cannot be read while no member responds, so Ready keeps its last value. */
 const hasNoAlarm = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => pod?.etcd.known === true)
-    ? alarmsIn(s).length === 0
+    ? activeAlarms(s).length === 0
     : s.quorum?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
 /** Why a new client cannot connect with the security settings in the spec, even if all members serve. */
@@ -150,26 +150,26 @@ const accessProblem = (s: ClusterState): Cause | undefined =>
 /**
  * Why the cluster does not match the spec. Causes are checked in order of importance, and only the first is reported.
  */
-const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefined): Cause => {
-  const { s, decision, fault, phase, replicas, serving, troubles } = input;
+const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membershipChange: Cause | undefined): Cause => {
+  const { s, decision, error, phase, replicas, serving, problems } = input;
   const { step, about } = decision;
-  const [trouble] = troubles;
+  const [problem] = problems;
   if (step.do === 'AskHuman') return step;
-  if (fault !== undefined) return fault;
-  const replacing = restoringInPlace(input);
+  if (error !== undefined) return error;
+  const replacing = restoreProgress(input);
   if (replacing !== undefined) return replacing;
   const wait = step.do === 'Wait' ? step : undefined;
-  if (wait !== undefined && DATA_ELSEWHERE.has(wait.reason)) return wait;
+  if (wait !== undefined && DATA_ELSEWHERE_REASONS.has(wait.reason)) return wait;
   // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
-  const wayOut = about === 'Recovery' || advice(s) !== undefined;
-  if (wait !== undefined && phase === 'QuorumLost' && wayOut) return wait;
-  if (wait !== undefined && about === 'Certificates' && !whole) return wait;
+  const canRecover = about === 'Recovery' || recoveryAdvice(s) !== undefined;
+  if (wait !== undefined && phase === 'QuorumLost' && canRecover) return wait;
+  if (wait !== undefined && about === 'Certificates' && !isReconciled) return wait;
   if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
-  if (trouble !== undefined && !(phase === 'QuorumLost' && AWAY.has(trouble.said.reason))) {
-    return summarize(troubles, trouble.said.reason);
+  if (problem !== undefined && !(phase === 'QuorumLost' && UNREACHABLE_REASONS.has(problem.report.reason))) {
+    return summarizeProblems(problems, problem.report.reason);
   }
   if (wait?.reason === 'Downgrading') return wait;
-  if (phase === 'Updating') return updating(s);
+  if (phase === 'Updating') return rolloutProgress(s);
   const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
   if (drained !== undefined && phase === 'Moving') {
     const message = `${drained.member.name} is waiting for a node after a drain; if its volume is on the drained node, it will start when you uncordon that node`;
@@ -182,7 +182,7 @@ const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefi
     // The message omits the number of started members, because every change would cost a status write.
     return { reason: 'Bootstrapping', message: `${replicas} members are starting for the first time` };
   }
-  if (underway !== undefined && phase !== 'QuorumLost') return underway;
+  if (membershipChange !== undefined && phase !== 'QuorumLost') return membershipChange;
   const gap = wait === undefined && serving === replicas ? accessProblem(s) : undefined;
   if (gap !== undefined) return gap;
   // The member list is briefly unavailable because of an election or a slow call, so the member count is more useful.
@@ -192,25 +192,25 @@ const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefi
 
 export type Progress = {
   /** Whether the cluster matches the spec. */
-  readonly whole: boolean;
+  readonly isReconciled: boolean;
   /** The membership change that is in progress or comes next. */
-  readonly underway: Cause | undefined;
+  readonly membershipChange: Cause | undefined;
   /** Why the cluster does not match the spec. */
   readonly waiting: Cause;
 };
 
-export const progressOf = (input: StatusInput): Progress => {
+export const evaluateProgress = (input: StatusInput): Progress => {
   const { s, phase, serving, replicas } = input;
   const outdated = countOutdated(s);
-  const whole =
-    COMPLETE.has(phase) &&
+  const isReconciled =
+    SERVING_PHASES.has(phase) &&
     s.occupied.length === replicas &&
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&
-    takeoverOf(input) === undefined &&
+    takeoverProgress(input) === undefined &&
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;
-  const underway = underwayOf(input);
-  return { whole, underway, waiting: waitingFor(input, whole, underway) };
+  const membershipChange = membershipChangeProgress(input);
+  return { isReconciled, membershipChange, waiting: findNotReadyCause(input, isReconciled, membershipChange) };
 };

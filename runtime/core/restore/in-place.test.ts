@@ -6,7 +6,7 @@ import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedNode, ObservedRestore } from '../cluster/observed.ts';
 import { classify } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { brokenInvariant } from '../invariants.ts';
+import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
 import { restoring } from './restoring.fixture.ts';
 import { REVISION_BUMP } from './seeding.ts';
@@ -21,7 +21,7 @@ slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running ready voter p
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running ready voter proven locked | answers c1/c1@57 leader=c1 | volume ccccc id=c1 cluster=c1`;
 
 const at = new Date(0).toISOString();
-const asked = (change: Partial<ObservedRestore> = {}): ObservedRestore => ({
+const request = (change: Partial<ObservedRestore> = {}): ObservedRestore => ({
   name: 'back',
   uid: 'r1',
   createdAt: 0,
@@ -36,7 +36,7 @@ const asked = (change: Partial<ObservedRestore> = {}): ObservedRestore => ({
   ...change,
 });
 const verified = { at, revision: '20', keys: '3', sha256: 'a'.repeat(64) };
-const overtaking = (step: string) => ({
+const cutover = (step: string) => ({
   operation: { id: 'op1', kind: 'RestoreInPlace', target: 'demo-0', step, since: at, incarnation: 'zzzzz' },
 });
 
@@ -54,7 +54,7 @@ type Change = {
 const setup = (change: Change = {}, notation = RUNNING): Observed => {
   const observed = parseObserved(notation);
   assert.ok(observed.quorum);
-  const { status, replicas = 3, medium = '', member, restores = [asked()], ...rest } = change;
+  const { status, replicas = 3, medium = '', member, restores = [request()], ...rest } = change;
   return {
     ...observed,
     agentImage: 'runtime:test',
@@ -73,14 +73,14 @@ const setup = (change: Change = {}, notation = RUNNING): Observed => {
 
 const decided = (observed: Observed): { rule: string; step: Step } => {
   const { rule, step, clusterState } = plan(observed);
-  assert.equal(brokenInvariant(clusterState, step), undefined, step.do);
+  assert.equal(findViolation(clusterState, step), undefined, step.do);
   return { rule, step };
 };
 const step = (change: Change = {}, notation?: string): Step => decided(setup(change, notation)).step;
 
 /** Adds the new volume and its seed Pod to demo-0. */
-const beside =
-  (seed?: 'running' | { report: string } | { trouble: string }) =>
+const withSeed =
+  (seed?: 'running' | { report: string } | { problem: string }) =>
   (member: ObservedMember): Partial<ObservedMember> => {
     const [pod] = member.pods;
     const [volume] = member.volumes;
@@ -119,7 +119,7 @@ const beside =
                         ? ('succeeded' as const)
                         : ('failed' as const),
                   report: typeof seed === 'object' && 'report' in seed ? seed.report : undefined,
-                  trouble: typeof seed === 'object' && 'trouble' in seed ? seed.trouble : undefined,
+                  problem: typeof seed === 'object' && 'problem' in seed ? seed.problem : undefined,
                 },
               },
             ]),
@@ -144,9 +144,9 @@ describe('an in-place restore', () => {
 
   it('does not start if it names another cluster, has already finished, or cannot restore anything yet', () => {
     const cases: [string, Change][] = [
-      ['another cluster', { restores: [asked({ clusterID: 'c0' })] }],
-      ['already finished', { restores: [asked({ phase: 'Failed' })] }],
-      ['being deleted', { restores: [asked({ deleting: true })] }],
+      ['another cluster', { restores: [request({ clusterID: 'c0' })] }],
+      ['already finished', { restores: [request({ phase: 'Failed' })] }],
+      ['being deleted', { restores: [request({ deleting: true })] }],
       [
         'finished according to the EtcdQuorum only',
         {
@@ -161,7 +161,7 @@ describe('an in-place restore', () => {
       ],
       [
         'no snapshot yet',
-        { restores: [asked({ source: { is: 'unknown', reason: 'SnapshotNotComplete', why: '', never: false } })] },
+        { restores: [request({ source: { is: 'unknown', reason: 'SnapshotNotComplete', why: '', never: false } })] },
       ],
       ['paused', { replicas: 0 }],
       ['EtcdCluster unreadable', { etcdCluster: { known: false, why: 'Timeout' } }],
@@ -179,24 +179,24 @@ describe('an in-place restore', () => {
 
   it('picks the oldest EtcdRestore and breaks ties by name', () => {
     const restores = [
-      asked({ name: 'b', uid: 'rb' }),
-      asked({ name: 'a', uid: 'ra' }),
-      asked({ uid: 'r9', createdAt: 9 }),
+      request({ name: 'b', uid: 'rb' }),
+      request({ name: 'a', uid: 'ra' }),
+      request({ uid: 'r9', createdAt: 9 }),
     ];
     const begun = step({ restores });
     assert.equal(begun.do === 'BeginRestoreInPlace' ? begun.restore.name : '', 'a');
   });
 
   it('does not block other rules while the snapshot is being restored', () => {
-    const { rule } = decided(setup({ status: { restoring: restoring() }, member: beside('running') }));
+    const { rule } = decided(setup({ status: { restoring: restoring() }, member: withSeed('running') }));
     assert.ok(!['restore in place', 'prepare restore', 'strays'].includes(rule), rule);
   });
 
   it('records the verification result, then replaces the data once no other operation is running', () => {
-    const found = step({ status: { restoring: restoring() }, member: beside({ report }) });
+    const found = step({ status: { restoring: restoring() }, member: withSeed({ report }) });
     assert.equal(found.do, 'RecordVerified');
     assert.deepEqual(found.do === 'RecordVerified' ? [found.verified.keys, found.verified.revision] : [], [3n, 20n]);
-    const change: Change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
+    const change: Change = { status: { restoring: restoring({ verified }) }, member: withSeed({ report }) };
     assert.equal(step(change).do, 'BeginCutOver');
     const adding = { id: 'x', kind: 'AddMember', target: 'demo-1', step: 'begun', since: at };
     assert.notEqual(
@@ -207,28 +207,28 @@ describe('an in-place restore', () => {
 
   it('does not replace the data with a snapshot that etcd has not opened', () => {
     const { keys: _, ...unopened } = JSON.parse(report) as Record<string, unknown>;
-    const answer = step({ status: { restoring: restoring() }, member: beside({ report: JSON.stringify(unopened) }) });
-    assert.equal(answer.do, 'GiveUpRestore');
+    const result = step({ status: { restoring: restoring() }, member: withSeed({ report: JSON.stringify(unopened) }) });
+    assert.equal(result.do, 'GiveUpRestore');
   });
 
   it('fails on permanent errors and retries transient ones', () => {
-    const failing = (trouble: string, restores = [asked()]): Step =>
-      step({ restores, status: { restoring: restoring() }, member: beside({ trouble }), now: Date.UTC(2026, 0, 2) });
+    const failing = (problem: string, restores = [request()]): Step =>
+      step({ restores, status: { restoring: restoring() }, member: withSeed({ problem }), now: Date.UTC(2026, 0, 2) });
     const damaged = failing('fetch ended with 1: SnapshotDamaged: it was altered');
     assert.equal(damaged.do === 'GiveUpRestore' ? damaged.reason : damaged.do, 'SnapshotDamaged');
     assert.equal(failing('fetch ended with 1: Unavailable: 503').do, 'DeletePods');
     const locked = failing('check ended with 1: AuthCredentialsRejected: root had another password');
     assert.equal(locked.do === 'GiveUpRestore' ? locked.reason : locked.do, 'AuthCredentialsRejected');
-    const sealed = 'fetch ended with 1: SnapshotKeyMissing: it is encrypted with key 1f';
-    assert.equal(failing(sealed).do, 'GiveUpRestore', 'the spec is immutable and names no Secret');
+    const encrypted = 'fetch ended with 1: SnapshotKeyMissing: it is encrypted with key 1f';
+    assert.equal(failing(encrypted).do, 'GiveUpRestore', 'the spec is immutable and names no Secret');
     const source = {
       is: 'known',
       uri: 'pvc://backups/last.db',
       location: { kind: 'pvc', claimName: 'backups', encryption: { keySecretRef: { name: 'keys' } } },
     } as const;
-    assert.equal(failing(sealed, [asked({ source })]).do, 'DeletePods', 'the user can add the key to the Secret');
+    assert.equal(failing(encrypted, [request({ source })]).do, 'DeletePods', 'the user can add the key to the Secret');
     const plain = 'fetch ended with 1: SnapshotNotEncrypted: it is not encrypted';
-    const given = failing(plain, [asked({ source })]);
+    const given = failing(plain, [request({ source })]);
     assert.equal(
       given.do === 'GiveUpRestore' ? given.reason : given.do,
       'SnapshotNotEncrypted',
@@ -238,16 +238,16 @@ describe('an in-place restore', () => {
 
   it('fails if the cluster may have reached the bumped revisions in the meantime', () => {
     const far = RUNNING.replaceAll('@57', '@900000000');
-    const change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
-    const answer = step(change, far);
-    assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'RestoreFailed');
+    const change = { status: { restoring: restoring({ verified }) }, member: withSeed({ report }) };
+    const result = step(change, far);
+    assert.equal(result.do === 'GiveUpRestore' ? result.reason : result.do, 'RestoreFailed');
   });
 
   /** Sets the node state of the Pods selected by `of` and, if `home` is given, that of the new volume's node. */
   const onNode =
-    (host: ObservedNode, of: (pod: string) => boolean, seed?: Parameters<typeof beside>[0], home?: ObservedNode) =>
+    (host: ObservedNode, of: (pod: string) => boolean, seed?: Parameters<typeof withSeed>[0], home?: ObservedNode) =>
     (member: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...member, ...beside(seed)(member) };
+      const all = { ...member, ...withSeed(seed)(member) };
       return {
         ...all,
         pods: all.pods.map((pod) => (of(pod.name) ? { ...pod, node: 'n1', host } : pod)),
@@ -258,20 +258,20 @@ describe('an in-place restore', () => {
         ),
       };
     };
-  const isFiller = (name: string): boolean => name.endsWith('-seed');
-  const silent = { is: 'notReady', since: 0 } as const;
+  const isSeed = (name: string): boolean => name.endsWith('-seed');
+  const notReady = { is: 'notReady', since: 0 } as const;
 
   it("restarts on another node a minute after the new volume's node is lost, whether or not the data was verified", () => {
     for (const [status, seed] of [
       [{ restoring: restoring() }, 'running'],
       [{ restoring: restoring({ verified }) }, { report }],
     ] as const) {
-      const member = onNode(silent, isFiller, seed);
+      const member = onNode(notReady, isSeed, seed);
       const early = step({ status, member, now: 59_000 });
       assert.ok(early.do === 'Settled' || early.do === 'Wait', early.do);
-      const answer = step({ status, member, now: 60_000 });
-      assert.equal(answer.do, 'PrepareElsewhere');
-      assert.match(answer.do === 'PrepareElsewhere' ? answer.why : '', /node n1 has not been ready since/);
+      const result = step({ status, member, now: 60_000 });
+      assert.equal(result.do, 'PrepareElsewhere');
+      assert.match(result.do === 'PrepareElsewhere' ? result.why : '', /node n1 has not been ready since/);
     }
     const gone = step({
       status: { restoring: restoring({ verified }) },
@@ -282,64 +282,71 @@ describe('an in-place restore', () => {
 
   it('keeps a volume that can move to another node once Kubernetes has removed the Pod', () => {
     const status = { restoring: restoring() };
-    const member = onNode({ is: 'outOfService' }, isFiller, 'running', { is: 'ready' });
+    const member = onNode({ is: 'outOfService' }, isSeed, 'running', { is: 'ready' });
     assert.notEqual(step({ status, member, now: 10_000_000 }).do, 'PrepareElsewhere');
   });
 
   it('does not stop a cluster with a member on an unavailable node', () => {
     const status = { restoring: restoring({ verified }) };
-    const answer = step({ status, member: onNode(silent, (name) => name === 'demo-1-bbbbb', { report }), now: 30_000 });
-    assert.notEqual(answer.do, 'BeginCutOver');
-    assert.equal(step({ status, member: beside({ report }) }).do, 'BeginCutOver');
+    const result = step({
+      status,
+      member: onNode(notReady, (name) => name === 'demo-1-bbbbb', { report }),
+      now: 30_000,
+    });
+    assert.notEqual(result.do, 'BeginCutOver');
+    assert.equal(step({ status, member: withSeed({ report }) }).do, 'BeginCutOver');
   });
 
   it('does not stop a cluster with an unreachable member until Kubernetes reports its Pod as not ready', () => {
-    const withSilentPod = (ready: boolean): Change => ({
+    const withUnreachablePod = (ready: boolean): Change => ({
       status: { restoring: restoring({ verified }) },
       member: (one) => {
-        const all = { ...one, ...beside({ report })(one) };
-        const silence = { ready, etcd: unknown('no answer') };
-        return { ...all, pods: all.pods.map((pod) => (pod.name === 'demo-1-bbbbb' ? { ...pod, ...silence } : pod)) };
+        const all = { ...one, ...withSeed({ report })(one) };
+        const unreachableState = { ready, etcd: unknown('no answer') };
+        return {
+          ...all,
+          pods: all.pods.map((pod) => (pod.name === 'demo-1-bbbbb' ? { ...pod, ...unreachableState } : pod)),
+        };
       },
     });
-    assert.notEqual(step(withSilentPod(true)).do, 'BeginCutOver');
-    assert.equal(step(withSilentPod(false)).do, 'BeginCutOver', 'a restore may be what fixes this member');
+    assert.notEqual(step(withUnreachablePod(true)).do, 'BeginCutOver');
+    assert.equal(step(withUnreachablePod(false)).do, 'BeginCutOver', 'a restore may be what fixes this member');
   });
 
   it("rolls back if a member's node is lost while that member is terminating", () => {
     const member = (one: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...one, ...onNode(silent, (name) => name === 'demo-1-bbbbb')(one) };
+      const all = { ...one, ...onNode(notReady, (name) => name === 'demo-1-bbbbb')(one) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, deleting: true, voterRole: false })) };
     };
-    const status = { restoring: restoring({ verified, revisionBefore: '57' }), ...overtaking('stopping') };
-    const answer = step({ status, member, now: 30_000 });
-    assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'NodeLost');
+    const status = { restoring: restoring({ verified, revisionBefore: '57' }), ...cutover('stopping') };
+    const result = step({ status, member, now: 30_000 });
+    assert.equal(result.do === 'GiveUpRestore' ? result.reason : result.do, 'NodeLost');
   });
 
   it('finishes without waiting for Pods and volumes on a lost node', () => {
     const left = (one: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...one, ...onNode(silent, isFiller, 'running')(one) };
-      const going = <T extends { name: string }>(thing: T): T =>
+      const all = { ...one, ...onNode(notReady, isSeed, 'running')(one) };
+      const terminating = <T extends { name: string }>(thing: T): T =>
         thing.name.includes('zzzzz') ? { ...thing, deleting: true } : thing;
-      return { ...all, pods: all.pods.map(going), volumes: all.volumes.map(going) };
+      return { ...all, pods: all.pods.map(terminating), volumes: all.volumes.map(terminating) };
     };
     const status = { restoring: restoring({ failed: 'it was deleted', failedReason: 'RestoreGivenUp' }) };
-    const answer = step({ status, member: left });
-    assert.equal(answer.do === 'GiveUpRestore' && answer.done, true);
+    const result = step({ status, member: left });
+    assert.equal(result.do === 'GiveUpRestore' && result.done, true);
   });
 
   it('closes the cluster to clients before it stops members, and stops the leader last', () => {
     const change: Change = {
-      status: { restoring: restoring({ verified }), ...overtaking('stopping') },
-      member: beside(),
+      status: { restoring: restoring({ verified }), ...cutover('stopping') },
+      member: withSeed(),
     };
     const first = step(change);
     assert.equal(first.do === 'CloseToClients' ? first.pods.length : first.do, 3);
-    const shut = (member: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...member, ...beside()(member) };
+    const closed = (member: ObservedMember): Partial<ObservedMember> => {
+      const all = { ...member, ...withSeed()(member) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, voterRole: false })) };
     };
-    const next = step({ ...change, member: shut });
+    const next = step({ ...change, member: closed });
     assert.equal(next.do, 'StopReplaced');
     const stopped = next.do === 'StopReplaced' ? next.pods.map(({ name }) => name) : [];
     assert.deepEqual(
@@ -351,10 +358,10 @@ describe('an in-place restore', () => {
 
   it('records the last revision once etcd can accept no more writes, and only then stops the last member', () => {
     const alone = (member: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...member, ...beside()(member) };
+      const all = { ...member, ...withSeed()(member) };
       return { ...all, pods: member.name === 'demo-2' ? all.pods.map((pod) => ({ ...pod, voterRole: false })) : [] };
     };
-    const status = { restoring: restoring({ verified }), ...overtaking('stopping') };
+    const status = { restoring: restoring({ verified }), ...cutover('stopping') };
     const noted = step({ status, member: alone });
     assert.deepEqual(noted, { do: 'NoteReached', revision: 57n });
     const stopped = step({
@@ -366,25 +373,25 @@ describe('an in-place restore', () => {
 
   it('explains what to do if a Pod does not terminate, including deleting the EtcdRestore', () => {
     const ending = (member: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...member, ...beside()(member) };
+      const all = { ...member, ...withSeed()(member) };
       return { ...all, pods: member.name === 'demo-1' ? all.pods.map((pod) => ({ ...pod, deleting: true })) : [] };
     };
-    const status = { restoring: restoring({ verified, revisionBefore: '57' }), ...overtaking('stopping') };
-    const answer = step({ status, member: ending, now: 10_000_000 });
-    assert.equal(answer.do === 'Wait' ? answer.reason : answer.do, 'RestoreBlocked');
-    assert.match(answer.do === 'Wait' ? answer.message : '', /out-of-service.*delete EtcdRestore back/);
+    const status = { restoring: restoring({ verified, revisionBefore: '57' }), ...cutover('stopping') };
+    const result = step({ status, member: ending, now: 10_000_000 });
+    assert.equal(result.do === 'Wait' ? result.reason : result.do, 'RestoreBlocked');
+    assert.match(result.do === 'Wait' ? result.message : '', /out-of-service.*delete EtcdRestore back/);
   });
 
   it('rolls back from every step if the EtcdRestore is deleted', () => {
     for (const status of [
       { restoring: restoring() },
       { restoring: restoring({ verified }) },
-      { restoring: restoring({ verified }), ...overtaking('stopping') },
-      { restoring: restoring({ verified, stoppedAt: at }), ...overtaking('starting') },
+      { restoring: restoring({ verified }), ...cutover('stopping') },
+      { restoring: restoring({ verified, stoppedAt: at }), ...cutover('starting') },
     ]) {
-      const answer = step({ status, restores: [], member: beside({ report }) });
-      assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'RestoreGivenUp');
-      assert.deepEqual(answer.do === 'GiveUpRestore' ? answer.pods.map(({ name }) => name) : [], ['demo-0-zzzzz-seed']);
+      const result = step({ status, restores: [], member: withSeed({ report }) });
+      assert.equal(result.do === 'GiveUpRestore' ? result.reason : result.do, 'RestoreGivenUp');
+      assert.deepEqual(result.do === 'GiveUpRestore' ? result.pods.map(({ name }) => name) : [], ['demo-0-zzzzz-seed']);
     }
   });
 
@@ -397,35 +404,35 @@ describe('an in-place restore', () => {
       since: at,
       incarnation: 'yyyyy',
     };
-    const answer = step({ status: { restoring: restoring(), operation }, member: beside('running') });
-    assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'QuorumLost');
+    const result = step({ status: { restoring: restoring(), operation }, member: withSeed('running') });
+    assert.equal(result.do === 'GiveUpRestore' ? result.reason : result.do, 'QuorumLost');
   });
 });
 
 describe('the in-place restore invariants', () => {
-  const vetoed = (change: Change, wrong: Step): string =>
-    brokenInvariant(classify(setup(change)), wrong) ?? assert.fail(`${wrong.do} was not blocked`);
-  const ready: Change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
+  const violation = (change: Change, wrong: Step): string =>
+    findViolation(classify(setup(change)), wrong) ?? assert.fail(`${wrong.do} was not blocked`);
+  const ready: Change = { status: { restoring: restoring({ verified }) }, member: withSeed({ report }) };
   const cutOver: Step = { do: 'BeginCutOver', target: 'demo-0', incarnation: 'zzzzz' };
 
   it('block the cutover if the data is unverified or missing, or the restore is unconfirmed', () => {
-    assert.equal(brokenInvariant(classify(setup(ready)), cutOver), undefined);
-    assert.match(vetoed({ ...ready, status: { restoring: restoring() } }, cutOver), /nothing was verified/);
-    assert.match(vetoed({ ...ready, restores: [] }, cutOver), /no EtcdRestore confirms/);
-    assert.match(vetoed({ ...ready, restores: [asked({ clusterID: 'c0' })] }, cutOver), /no EtcdRestore confirms/);
-    assert.match(vetoed({ status: ready.status ?? {} }, cutOver), /no restored data/);
+    assert.equal(findViolation(classify(setup(ready)), cutOver), undefined);
+    assert.match(violation({ ...ready, status: { restoring: restoring() } }, cutOver), /nothing was verified/);
+    assert.match(violation({ ...ready, restores: [] }, cutOver), /no EtcdRestore confirms/);
+    assert.match(violation({ ...ready, restores: [request({ clusterID: 'c0' })] }, cutOver), /no EtcdRestore confirms/);
+    assert.match(violation({ status: ready.status ?? {} }, cutOver), /no restored data/);
     const unreachable = (member: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...member, ...beside({ report })(member) };
+      const all = { ...member, ...withSeed({ report })(member) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, host: { is: 'notReady', since: 0 } as const })) };
     };
-    assert.match(vetoed({ ...ready, member: unreachable }, cutOver), /termination of .* could not be confirmed/);
+    assert.match(violation({ ...ready, member: unreachable }, cutOver), /termination of .* could not be confirmed/);
   });
 
   it('start the restored member only after all others are gone, and accept it only with higher revisions', () => {
-    const starting: Change = { ...ready, status: { ...ready.status, ...overtaking('starting') } };
-    assert.match(vetoed(starting, { do: 'StartRestored' }), /still exists/);
+    const starting: Change = { ...ready, status: { ...ready.status, ...cutover('starting') } };
+    assert.match(violation(starting, { do: 'StartRestored' }), /still exists/);
     assert.match(
-      vetoed(starting, { do: 'CompleteRestoreInPlace', clusterID: 'c2', revision: 2_000_000_000n }),
+      violation(starting, { do: 'CompleteRestoreInPlace', clusterID: 'c2', revision: 2_000_000_000n }),
       /the replaced members still exist/,
     );
     const alone = (member: ObservedMember): Partial<ObservedMember> => ({
@@ -433,7 +440,7 @@ describe('the in-place restore invariants', () => {
       volumes: member.volumes.map((volume) => ({ ...volume, revisionFloor: 70n })),
     });
     assert.match(
-      vetoed({ ...starting, member: alone }, { do: 'CompleteRestoreInPlace', clusterID: 'c1', revision: 99n }),
+      violation({ ...starting, member: alone }, { do: 'CompleteRestoreInPlace', clusterID: 'c1', revision: 99n }),
       /would keep the cluster ID c1/,
     );
   });
@@ -449,13 +456,13 @@ describe('the in-place restore invariants', () => {
       unwanted: false,
     });
     const { uid = '' } = setup(ready).members[1]?.volumes[0] ?? {};
-    assert.match(vetoed(ready, giveUp('demo-1-bbbbb', uid)), /was not created by this restore/);
+    assert.match(violation(ready, giveUp('demo-1-bbbbb', uid)), /was not created by this restore/);
     const kept = (member: ObservedMember): Partial<ObservedMember> => ({
       volumes: member.volumes.map((volume) => ({ ...volume, clusterID: 'c0', incarnation: 'old' })),
     });
     assert.match(
-      vetoed(
-        { restores: [asked({ clusterID: 'c0', phase: 'Complete' })], member: kept },
+      violation(
+        { restores: [request({ clusterID: 'c0', phase: 'Complete' })], member: kept },
         { do: 'RetireLost', volumes: [{ name: 'demo-1-bbbbb', uid, retain: false }] },
       ),
       /still refers to the data that it replaced|not every member is serving/,

@@ -13,23 +13,28 @@ import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isLeader, type Listed, type Recorded, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { placesOf, STUCK_AFTER_MS } from '../pods/ending-pods.ts';
-import { allPods, isRefused, isTerminal, refusedSpec } from '../pods/member-predicates.ts';
-import { fillingLoss, isAway, isLeftBehind, type NodeLoss } from '../repair/lost-nodes.ts';
-import { hindranceNow, isWanted, nextRestore, type Restoring } from './restores.ts';
+import { allPods, checkMemberSpecs, isRefused, isTerminal } from '../pods/member-predicates.ts';
+import { describePodLocations, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
+import {
+  isNodeUnavailable,
+  isTerminatingOnUnavailableNode,
+  type NodeLoss,
+  seedNodeLoss,
+} from '../repair/lost-nodes.ts';
+import { findClusterBlocker, isStillRequested, nextRestore, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
-import { beginAgain, filled, nextToDelete, type SeedWords, started } from './seeded.ts';
-import { bumpOver, isBeyond, isSeedPod, REVISION_BUMP, seedPodName } from './seeding.ts';
+import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
+import { isAboveSeenRevisions, isSeedPod, REVISION_BUMP, revisionBump, seedPodName } from './seeding.ts';
 
 /**
  * Startup timeout for the restored member. etcd has opened this data before, so a slower start means that it is hung.
  */
-const STARTING_MS = 300_000;
+const STARTUP_TIMEOUT_MS = 300_000;
 /** How many revisions the cluster may still use between verification and its last write. */
 const HEADROOM = REVISION_BUMP / 2n;
 
 /** Permanent failures. All others, such as connection errors to the store, are retried. */
-const FINAL: readonly Reason[] = [
+const PERMANENT_FAILURES: readonly Reason[] = [
   'SnapshotDamaged',
   'SnapshotTooNew',
   'SnapshotMissing',
@@ -44,15 +49,15 @@ const FINAL: readonly Reason[] = [
  * A missing key is permanent if the spec names no Secret, because the spec is immutable. Otherwise the user can add the
  * key to the Secret.
  */
-const isFinal = (reason: Reason, source: RestoreSource): boolean =>
-  FINAL.includes(reason) ||
+const isPermanent = (reason: Reason, source: RestoreSource): boolean =>
+  PERMANENT_FAILURES.includes(reason) ||
   (reason === 'SnapshotKeyMissing' && (source.is === 'unknown' || source.location.encryption === undefined));
 
 /**
  * The target's slot, with the prepared Pods and volumes treated as the member's own because the restored member starts
  * on them.
  */
-const targetOf = (s: ClusterState, { target }: Restoring): Slot | undefined => {
+const targetSlot = (s: ClusterState, { target }: Restoring): Slot | undefined => {
   const slot = s.slots.find(({ member }) => member.name === target);
   if (slot === undefined) return undefined;
   const { member, prepared } = slot;
@@ -67,7 +72,7 @@ const targetOf = (s: ClusterState, { target }: Restoring): Slot | undefined => {
 };
 
 /** The Pods and volumes created by this restore. */
-const made = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restoring) => {
+const createdResources = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restoring) => {
   const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
   return {
     pods: pods.filter((pod) => own.includes(pod.name)),
@@ -76,12 +81,12 @@ const made = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restor
 };
 
 /** The maximum of the revisions. Math.max does not accept bigints. */
-export const highest = (revisions: readonly bigint[]): bigint =>
+export const maxRevision = (revisions: readonly bigint[]): bigint =>
   revisions.toSorted((a, b) => (a < b ? 1 : -1))[0] ?? 0n;
 
 /** The highest known revision of the current data. */
-const reached = (s: ClusterState): bigint =>
-  highest(
+const highestKnownRevision = (s: ClusterState): bigint =>
+  maxRevision(
     s.slots.flatMap(({ member }) => [
       ...member.volumes.flatMap(({ revisionFloor, clusterID }) =>
         revisionFloor !== undefined && clusterID === s.clusterID ? [revisionFloor] : [],
@@ -92,28 +97,29 @@ const reached = (s: ClusterState): bigint =>
     ]),
   );
 
-type End = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
+type Failure = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
 
 /** All Pods that could accept a write. Seed Pods on a lost node are excluded, because they have no clients. */
-const membersPods = (s: ClusterState): readonly ObservedPod[] =>
-  allPods(s).filter((pod) => !(isSeedPod(pod) && isLeftBehind(pod)));
+const writablePods = (s: ClusterState): readonly ObservedPod[] =>
+  allPods(s).filter((pod) => !(isSeedPod(pod) && isTerminatingOnUnavailableNode(pod)));
 
 /**
  * Deletes the restore's Pods, then its volumes, and finally its record. Returns undefined while a deletion is pending.
  */
-const giveUp = (s: ClusterState, of: Restoring, { reason, why, unwanted = false }: End): Step | undefined => {
-  const slot = targetOf(s, of);
-  const left = slot === undefined ? { pods: [], volumes: [] } : made(slot, of);
+const abandon = (s: ClusterState, record: Restoring, { reason, why, unwanted = false }: Failure): Step | undefined => {
+  const slot = targetSlot(s, record);
+  const left = slot === undefined ? { pods: [], volumes: [] } : createdResources(slot, record);
   const { pods, volumes, done } = nextToDelete(left.pods, left.volumes);
-  return of.failed !== undefined && !done && pods.length + volumes.length === 0
+  return record.failed !== undefined && !done && pods.length + volumes.length === 0
     ? undefined
     : { do: 'GiveUpRestore', reason, why, pods, volumes, done, unwanted };
 };
 
-const endOf = (s: ClusterState, of: Restoring): End | undefined => {
-  if (of.failed !== undefined) return { reason: (of.failedReason ?? 'RestoreFailed') as Reason, why: of.failed };
-  if (!isWanted(s.observed, of)) {
-    return { reason: 'RestoreGivenUp', why: `EtcdRestore ${of.restore} was deleted`, unwanted: true };
+const findFailure = (s: ClusterState, record: Restoring): Failure | undefined => {
+  if (record.failed !== undefined)
+    return { reason: (record.failedReason ?? 'RestoreFailed') as Reason, why: record.failed };
+  if (!isStillRequested(s.observed, record)) {
+    return { reason: 'RestoreGivenUp', why: `EtcdRestore ${record.restore} was deleted`, unwanted: true };
   }
   if (s.quorum?.status.operation?.kind === 'RecoverQuorum') {
     return {
@@ -121,13 +127,13 @@ const endOf = (s: ClusterState, of: Restoring): End | undefined => {
       why: 'quorum was lost, and the recovery confirmed in spec.recovery is in progress',
     };
   }
-  const slot = s.slots.find(({ member }) => member.name === of.target);
+  const slot = s.slots.find(({ member }) => member.name === record.target);
   return slot === undefined || slot.member.deleting
-    ? { reason: 'RestoreGivenUp', why: `EtcdMember ${of.target} was deleted` }
+    ? { reason: 'RestoreGivenUp', why: `EtcdMember ${record.target} was deleted` }
     : undefined;
 };
 
-const wordsOf = ({ uri, target, restore }: Restoring): SeedWords => ({
+const seedMessages = ({ uri, target, restore }: Restoring): SeedMessages => ({
   reason: 'Restoring',
   filling: `restoring ${uri} to a new volume of ${target} and verifying it there`,
   starting: `${target} is starting with the data of EtcdRestore ${restore}`,
@@ -138,10 +144,10 @@ const wordsOf = ({ uri, target, restore }: Restoring): SeedWords => ({
  * quorum and accepts no writes, but it still responds, so the controller can record the final revision before stopping
  * it too.
  */
-const stopping = (s: ClusterState, of: Restoring, since: number): Step => {
-  const pods = membersPods(s);
+const stopMembers = (s: ClusterState, record: Restoring, since: number): Step => {
+  const pods = writablePods(s);
   const open = pods.filter(({ voterRole, deleting }) => voterRole && !deleting);
-  const why = `EtcdRestore ${of.restore} is replacing this cluster's data`;
+  const why = `EtcdRestore ${record.restore} is replacing this cluster's data`;
   if (open.length > 0) return { do: 'CloseToClients', why, pods: open.map(named) };
   if (pods.length === 0) return { do: 'StartRestored' };
   const running = pods.filter(({ deleting }) => !deleting);
@@ -150,67 +156,73 @@ const stopping = (s: ClusterState, of: Restoring, since: number): Step => {
     running.find(({ etcd }) => etcd.known);
   const others = running.filter((pod) => pod !== last);
   if (others.length > 0) return { do: 'StopReplaced', why, pods: others.map(named) };
-  const ending = pods.filter((pod) => pod !== last);
-  const lost = ending.filter(isLeftBehind);
+  const terminating = pods.filter((pod) => pod !== last);
+  const lost = terminating.filter(isTerminatingOnUnavailableNode);
   if (lost.length > 0) {
     // Roll back to the cluster's own data, which is intact, because it may take a long time to learn whether a Pod on
     // an unavailable node has terminated.
-    const words = `${placesOf(lost)} may still be running because that node is unavailable: create another EtcdRestore once it is back`;
-    return giveUp(s, of, { reason: 'NodeLost', why: words }) ?? wait('Restoring', words, RETRY_MS);
+    const message = `${describePodLocations(lost)} may still be running because that node is unavailable: create another EtcdRestore once it is back`;
+    return abandon(s, record, { reason: 'NodeLost', why: message }) ?? wait('Restoring', message, RETRY_MS);
   }
-  if (ending.length > 0) {
+  if (terminating.length > 0) {
     return s.observed.now - since < STUCK_AFTER_MS
-      ? wait('Restoring', `waiting for these Pods to terminate: ${placesOf(ending)}`, RETRY_MS)
+      ? wait('Restoring', `waiting for these Pods to terminate: ${describePodLocations(terminating)}`, RETRY_MS)
       : wait(
           'RestoreBlocked',
-          `these Pods may still be running and accepting writes: ${placesOf(ending)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"; or delete EtcdRestore ${of.restore} to continue with the cluster's current data`,
+          `these Pods may still be running and accepting writes: ${describePodLocations(terminating)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"; or delete EtcdRestore ${record.restore} to continue with the cluster's current data`,
           RETRY_MS,
         );
   }
-  const revision = reached(s);
-  if (of.revisionBefore === undefined) return { do: 'NoteReached', revision };
+  const revision = highestKnownRevision(s);
+  if (record.revisionBefore === undefined) return { do: 'NoteReached', revision };
   return { do: 'StopReplaced', why, pods: running.map(named) };
 };
 
-const starting = (s: ClusterState, of: Restoring): Step => {
-  const slot = targetOf(s, of);
-  if (slot === undefined) return wait('Restoring', `waiting for EtcdMember ${of.target}`, RETRY_MS);
-  const own = made(slot, of);
-  const old = membersPods(s).filter((pod) => !own.pods.includes(pod));
+const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
+  const slot = targetSlot(s, record);
+  if (slot === undefined) return wait('Restoring', `waiting for EtcdMember ${record.target}`, RETRY_MS);
+  const own = createdResources(slot, record);
+  const old = writablePods(s).filter((pod) => !own.pods.includes(pod));
   const running = old.filter(({ deleting }) => !deleting);
-  const why = `EtcdRestore ${of.restore} is replacing this cluster's data`;
+  const why = `EtcdRestore ${record.restore} is replacing this cluster's data`;
   if (running.length > 0) return { do: 'StopReplaced', why, pods: running.map(named) };
-  if (old.length > 0) return wait('Restoring', `waiting for these Pods to terminate: ${placesOf(old)}`, RETRY_MS);
-  const back = (words: string, reason: Reason = 'RestoreFailed'): Step =>
-    giveUp(s, of, { reason, why: words }) ?? wait('Restoring', words, RETRY_MS);
-  const next = started(
+  if (old.length > 0)
+    return wait('Restoring', `waiting for these Pods to terminate: ${describePodLocations(old)}`, RETRY_MS);
+  const rollBack = (message: string, reason: Reason = 'RestoreFailed'): Step =>
+    abandon(s, record, { reason, why: message }) ?? wait('Restoring', message, RETRY_MS);
+  const next = awaitStart(
     s,
-    { slot, incarnation: of.incarnation },
-    wordsOf(of),
-    back(`the volume with the restored data of ${of.target} was lost`, 'VolumeLost'),
-    beginAgain(s, (why) => back(`${why}; ${of.target} was starting there with the restored data`, 'NodeLost')),
+    { slot, incarnation: record.incarnation },
+    seedMessages(record),
+    rollBack(`the volume with the restored data of ${record.target} was lost`, 'VolumeLost'),
+    restartAfterNodeLoss(s, (why) =>
+      rollBack(`${why}; ${record.target} was starting there with the restored data`, 'NodeLost'),
+    ),
   );
   if (!('do' in next)) {
-    const isRestored = isBeyond(BigInt(of.revisionBefore ?? '0'), { answered: next.revision, bump: BigInt(of.bump) });
-    return next.clusterId === of.clusterID || !isRestored
-      ? back(
-          `${of.target} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the restored data`,
+    const isRestored = isAboveSeenRevisions(BigInt(record.revisionBefore ?? '0'), {
+      answered: next.revision,
+      bump: BigInt(record.bump),
+    });
+    return next.clusterId === record.clusterID || !isRestored
+      ? rollBack(
+          `${record.target} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the restored data`,
           'ForeignData',
         )
       : { do: 'CompleteRestoreInPlace', clusterID: next.clusterId, revision: next.revision };
   }
-  const since = of.stoppedAt === undefined ? s.observed.now : Date.parse(of.stoppedAt);
-  if (next.do === 'GiveUpRestore' || s.observed.now - since < STARTING_MS) return next;
+  const since = record.stoppedAt === undefined ? s.observed.now : Date.parse(record.stoppedAt);
+  if (next.do === 'GiveUpRestore' || s.observed.now - since < STARTUP_TIMEOUT_MS) return next;
   const { container } = slot.pod ?? {};
   const last = container?.lastExit?.message.trim().split('\n').at(-1);
-  return back(
-    `${of.target} did not serve the restored data within ${STARTING_MS / 60_000} minutes${last === undefined ? '' : `; last etcd output: ${last}`}`,
+  return rollBack(
+    `${record.target} did not serve the restored data within ${STARTUP_TIMEOUT_MS / 60_000} minutes${last === undefined ? '' : `; last etcd output: ${last}`}`,
   );
 };
 
 /** Runs before the certificate and password rules, so that a bad certificate cannot prevent a rollback. */
 export const restoreInPlace: Rule<Recorded> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { restoring, operation } = s.quorum.status;
     if (s.clusterID === undefined) return undefined;
     const isSwitching = operation?.kind === 'RestoreInPlace';
@@ -224,9 +236,9 @@ export const restoreInPlace: Rule<Recorded> = {
           }
         : undefined;
     }
-    const end = endOf(s, restoring);
+    const end = findFailure(s, restoring);
     if (end !== undefined) {
-      const step = giveUp(s, restoring, end);
+      const step = abandon(s, restoring, end);
       return (
         step ??
         (isSwitching
@@ -235,7 +247,9 @@ export const restoreInPlace: Rule<Recorded> = {
       );
     }
     if (!isSwitching) return undefined;
-    return operation.step === 'starting' ? starting(s, restoring) : stopping(s, restoring, Date.parse(operation.since));
+    return operation.step === 'starting'
+      ? startRestoredMember(s, restoring)
+      : stopMembers(s, restoring, Date.parse(operation.since));
   },
 };
 
@@ -246,7 +260,9 @@ const begin = (s: Listed): Step | undefined => {
   // Do not start a restore while the EtcdCluster or the namespace is being deleted.
   if (!etcdCluster.known || !etcdCluster.value.exists || etcdCluster.value.deleting || !namespaceTerminating.known)
     return undefined;
-  const slot = s.occupied.find((one) => !one.member.deleting && !isRefused(one) && refusedSpec([one]) === undefined);
+  const slot = s.occupied.find(
+    (one) => !one.member.deleting && !isRefused(one) && checkMemberSpecs([one]) === undefined,
+  );
   if (slot === undefined) return undefined;
   return {
     do: 'BeginRestoreInPlace',
@@ -254,7 +270,7 @@ const begin = (s: Listed): Step | undefined => {
     target: slot.member.name,
     uri: restore.source.uri,
     clusterID: s.clusterID,
-    bump: bumpOver(reached(s), 0n),
+    bump: revisionBump(highestKnownRevision(s), 0n),
   };
 };
 
@@ -262,47 +278,61 @@ const begin = (s: Listed): Step | undefined => {
  * Prepares the snapshot again on another node. Losing the first volume is harmless, because the snapshot is still in
  * the store.
  */
-const elsewhere = (s: ClusterState, { target }: Restoring) =>
-  beginAgain(s, (why) => ({ do: 'PrepareElsewhere', target, why, bump: bumpOver(reached(s), 0n) }));
+const retryOnAnotherNode = (s: ClusterState, { target }: Restoring) =>
+  restartAfterNodeLoss(s, (why) => ({
+    do: 'PrepareElsewhere',
+    target,
+    why,
+    bump: revisionBump(highestKnownRevision(s), 0n),
+  }));
 
 /** Whether the prepared volume is on an unavailable node, in which case the cluster must not be stopped for it. */
-const preparedLoss = (s: ClusterState, of: Restoring): NodeLoss | undefined => {
-  const { pods, volumes } = targetOf(s, of)?.prepared ?? { pods: [], volumes: [] };
-  return fillingLoss(s, pods[0], volumes[0]);
+const preparedLoss = (s: ClusterState, record: Restoring): NodeLoss | undefined => {
+  const { pods, volumes } = targetSlot(s, record)?.prepared ?? { pods: [], volumes: [] };
+  return seedNodeLoss(s, pods[0], volumes[0]);
 };
 
-const filling = (s: ClusterState, of: Restoring): Step | undefined => {
-  const slot = targetOf(s, of);
-  const source = s.observed.restores?.find(({ uid }) => uid === of.restoreUID)?.source;
+const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
+  const slot = targetSlot(s, record);
+  const source = s.observed.restores?.find(({ uid }) => uid === record.restoreUID)?.source;
   if (slot === undefined || source === undefined) return undefined;
-  const seed = slot.prepared.pods.find(({ name }) => name === seedPodName(of.target, of.incarnation));
+  const seed = slot.prepared.pods.find(({ name }) => name === seedPodName(record.target, record.incarnation));
   if (seed === undefined && source.is === 'unknown') {
-    return giveUp(s, of, { reason: source.reason, why: source.why });
+    return abandon(s, record, { reason: source.reason, why: source.why });
   }
   if (seed !== undefined && !seed.deleting && isTerminal(seed)) {
-    const reason = seedFailure(seed.seed?.trouble);
-    if (isFinal(reason, source)) {
-      return giveUp(s, of, { reason, why: seed.seed?.trouble?.replace(/^\S+ ended with \d+: (\w+: )?/, '') ?? reason });
+    const reason = seedFailure(seed.seed?.problem);
+    if (isPermanent(reason, source)) {
+      return abandon(s, record, {
+        reason,
+        why: seed.seed?.problem?.replace(/^\S+ ended with \d+: (\w+: )?/, '') ?? reason,
+      });
     }
   }
-  const make: Step =
+  const createSeedPod: Step =
     source.is === 'unknown'
       ? wait(source.reason, source.why, RETRY_MS)
       : {
           do: 'PrepareRestore',
           member: named(slot.member),
-          present: s.slots.find(({ member }) => member.name === of.target)?.incarnation,
-          incarnation: of.incarnation,
+          present: s.slots.find(({ member }) => member.name === record.target)?.incarnation,
+          incarnation: record.incarnation,
           location: source.location,
           sha256: source.sha256,
-          clusterToken: `${of.clusterID}-${of.incarnation}`,
-          bump: BigInt(of.bump),
+          clusterToken: `${record.clusterID}-${record.incarnation}`,
+          bump: BigInt(record.bump),
         };
-  const next = filled(s, { slot, incarnation: of.incarnation }, wordsOf(of), make, elsewhere(s, of));
+  const next = awaitSeed(
+    s,
+    { slot, incarnation: record.incarnation },
+    seedMessages(record),
+    createSeedPod,
+    retryOnAnotherNode(s, record),
+  );
   // Do not return a Wait, which would block all later rules while the cluster is still serving.
   if ('do' in next) return next.do === 'Wait' || next.do === 'AskHuman' ? undefined : next;
   if (next.opened === undefined) {
-    return giveUp(s, of, { reason: 'RestoreFailed', why: 'the data was restored, but etcd did not open it' });
+    return abandon(s, record, { reason: 'RestoreFailed', why: 'the data was restored, but etcd did not open it' });
   }
   return {
     do: 'RecordVerified',
@@ -315,44 +345,44 @@ const filling = (s: ClusterState, of: Restoring): Step | undefined => {
  * is running.
  */
 export const prepareRestore: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum, clusterID, observed } = s;
     const { restoring } = quorum.status;
     if (restoring === undefined) return begin(s);
     if (restoring.failed !== undefined) return undefined;
     if (restoring.clusterID !== clusterID) {
-      return giveUp(s, restoring, {
+      return abandon(s, restoring, {
         reason: 'RestoreRefused',
         why: `the cluster ID is now ${clusterID}, but the EtcdRestore only confirms replacing ${restoring.clusterID}`,
       });
     }
-    if (restoring.verified === undefined) return filling(s, restoring);
-    if (hindranceNow(quorum) !== undefined || !observed.etcdCluster.known || !observed.etcdCluster.value.exists)
+    if (restoring.verified === undefined) return seedVolume(s, restoring);
+    if (findClusterBlocker(quorum) !== undefined || !observed.etcdCluster.known || !observed.etcdCluster.value.exists)
       return undefined;
     if (observed.etcdCluster.value.deleting || !observed.namespaceTerminating.known) return undefined;
-    const volume = targetOf(s, restoring)?.prepared.volumes[0];
+    const volume = targetSlot(s, restoring)?.prepared.volumes[0];
     if (volume === undefined || volume.deleting) {
-      return giveUp(s, restoring, { reason: 'VolumeLost', why: 'the volume with the restored data was lost' });
+      return abandon(s, restoring, { reason: 'VolumeLost', why: 'the volume with the restored data was lost' });
     }
     // Wait for the composition function to raise a derived quota that is too small for the snapshot, or the restored
     // member would reject writes.
-    const { derivedQuota, options } = targetOf(s, restoring)?.member.spec ?? {};
+    const { derivedQuota, options } = targetSlot(s, restoring)?.member.spec ?? {};
     if (derivedQuota === true && !fitsQuota(restoring.verified.sizeBytes, options?.quotaBackendBytes ?? 0)) {
       return undefined;
     }
     const loss = preparedLoss(s, restoring);
     if (loss !== undefined) {
-      const step = elsewhere(s, restoring)(loss);
+      const step = retryOnAnotherNode(s, restoring)(loss);
       return step.do === 'Wait' ? undefined : step;
     }
     // Wait while a member is on an unavailable node, because the controller could not confirm that it has stopped and
     // the cluster would stay down.
-    if (membersPods(s).some(({ host }) => isAway(host))) return undefined;
+    if (writablePods(s).some(({ host }) => isNodeUnavailable(host))) return undefined;
     // Kubernetes takes most of a minute to notice a lost node. Until then its Pods stay ready, and the only sign is
     // that they do not respond.
     if (s.occupied.some(({ pod }) => pod?.ready === true && !pod.etcd.known)) return undefined;
-    if (reached(s) + HEADROOM > BigInt(restoring.verified.revision) + BigInt(restoring.bump)) {
-      return giveUp(s, restoring, {
+    if (highestKnownRevision(s) + HEADROOM > BigInt(restoring.verified.revision) + BigInt(restoring.bump)) {
+      return abandon(s, restoring, {
         reason: 'RestoreFailed',
         why: 'too much was written since the snapshot was verified, so the restored revisions might not be the highest: create another EtcdRestore',
       });
@@ -364,5 +394,5 @@ export const prepareRestore: Rule<Listed> = {
 /** Fails a verified restore instead of starting the cutover. Waiting would block the repair rules that follow. */
 export const refuseCutOver = (s: ClusterState, reason: Reason, why: string): Step => {
   const restoring = s.quorum?.status.restoring;
-  return (restoring === undefined ? undefined : giveUp(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);
+  return (restoring === undefined ? undefined : abandon(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);
 };

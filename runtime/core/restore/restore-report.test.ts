@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdQuorumPastRestore, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { lostOf, type RestoreObserved, restoreStatus } from './restore-report.ts';
+import { describeLostData, type RestoreObserved, restoreStatus } from './restore-report.ts';
 import { restoring } from './restoring.fixture.ts';
 
 const at = new Date(0).toISOString();
@@ -37,7 +37,7 @@ const observed = (status: Partial<EtcdQuorumStatus>, change: Partial<RestoreObse
   agentImage: 'runtime:test',
   ...change,
 });
-const said = (of: RestoreObserved): string => {
+const summary = (of: RestoreObserved): string => {
   const { phase, conditions } = restoreStatus(of) ?? {};
   return `${phase} ${conditions?.[0]?.status} ${conditions?.[0]?.reason}`;
 };
@@ -58,7 +58,7 @@ describe('the status of an EtcdRestore', () => {
       [
         observed(
           { restoring: restoring() },
-          { seed: { state: 'failed', report: undefined, trouble: 'fetch ended with 1: Unavailable: 503' } },
+          { seed: { state: 'failed', report: undefined, problem: 'fetch ended with 1: Unavailable: 503' } },
         ),
         'Verifying False StoreUnreachable',
       ],
@@ -73,16 +73,16 @@ describe('the status of an EtcdRestore', () => {
         'Failed False SnapshotDamaged',
       ],
     ];
-    for (const [of, words] of cases) assert.equal(said(of), words);
+    for (const [of, expected] of cases) assert.equal(summary(of), expected);
   });
 
   test('names the unavailable node, before and after the snapshot is verified', () => {
     const one = { seedNode: 'n2', members: ['demo-1-bbbbb on node n2'] };
-    const filling = observed({ restoring: restoring() }, { away: one });
-    assert.equal(said(filling), 'Verifying False NodeLost');
+    const filling = observed({ restoring: restoring() }, { unavailable: one });
+    assert.equal(summary(filling), 'Verifying False NodeLost');
     assert.match(message(filling), /node n2.* restarts on another node/);
-    const waiting = observed({ restoring: restoring({ verified }) }, { away: { ...one, seedNode: undefined } });
-    assert.equal(said(waiting), 'Verifying False NodeLost');
+    const waiting = observed({ restoring: restoring({ verified }) }, { unavailable: { ...one, seedNode: undefined } });
+    assert.equal(summary(waiting), 'Verifying False NodeLost');
     assert.match(message(waiting), /the snapshot is valid.*demo-1-bbbbb on node n2.*out-of-service/);
   });
 
@@ -104,7 +104,7 @@ describe('the status of an EtcdRestore', () => {
 
   test('is complete after the data was replaced, even if the EtcdQuorum with the record was deleted', () => {
     const status = { phase: 'Joining', uri: past.uri, after: { clusterID: 'c2', revision: '1000000077' } } as const;
-    assert.equal(said(observed({ clusterID: 'c2' }, { status })), 'Complete True RestoreComplete');
+    assert.equal(summary(observed({ clusterID: 'c2' }, { status })), 'Complete True RestoreComplete');
   });
 
   test('changes after completion only if a volume is deleted', () => {
@@ -118,7 +118,10 @@ describe('the status of an EtcdRestore', () => {
 
   test('reports all data as lost if the snapshot is from another cluster', () => {
     const foreign = { ...past, verified: { ...verified, clusterID: 'c9' } };
-    assert.match(lostOf(foreign) ?? '', /all data of cluster c1, up to revision 57; the snapshot is from cluster c9/);
-    assert.equal(lostOf({ ...past, revisionBefore: '20' }), 'nothing');
+    assert.match(
+      describeLostData(foreign) ?? '',
+      /all data of cluster c1, up to revision 57; the snapshot is from cluster c9/,
+    );
+    assert.equal(describeLostData({ ...past, revisionBefore: '20' }), 'nothing');
   });
 });

@@ -8,10 +8,10 @@ import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '..
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { conditions } from '../cluster/conditions.ts';
+import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
-import { hindranceNow, hindranceTo, type Restoring } from './restores.ts';
+import { findClusterBlocker, findRestoreBlocker, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 
 export type RestoreObserved = {
@@ -26,20 +26,24 @@ export type RestoreObserved = {
   /** The seed Pod that fills the new volume. */
   readonly seed: ObservedSeed | undefined;
   /** The seed Pod's node if it is unavailable, and the member Pods that are on unavailable nodes. */
-  readonly away?: { readonly seedNode: string | undefined; readonly members: readonly string[] };
+  readonly unavailable?: { readonly seedNode: string | undefined; readonly members: readonly string[] };
   /** The volumes with the replaced cluster's data, sorted by name. */
   readonly volumes: readonly string[];
   readonly agentImage: string | undefined;
 };
 
-type Said = {
+type RestoreState = {
   readonly phase: NonNullable<EtcdRestoreStatus['phase']>;
   readonly reason: Reason;
   readonly message: string;
 };
 
 /** Describes the data that is missing from the restored cluster, or undefined if the revisions are unknown. */
-export const lostOf = ({ lostClusterID, revisionBefore, verified }: EtcdQuorumPastRestore): string | undefined => {
+export const describeLostData = ({
+  lostClusterID,
+  revisionBefore,
+  verified,
+}: EtcdQuorumPastRestore): string | undefined => {
   if (revisionBefore === undefined || verified === undefined) return undefined;
   const [before, snapshot] = [BigInt(revisionBefore), BigInt(verified.revision)];
   if (verified.clusterID !== lostClusterID) {
@@ -48,13 +52,13 @@ export const lostOf = ({ lostClusterID, revisionBefore, verified }: EtcdQuorumPa
   return before > snapshot ? `revisions ${snapshot + 1n} to ${before} of cluster ${lostClusterID}` : 'nothing';
 };
 
-const complete = (uri: string | undefined): Said => ({
+const complete = (uri: string | undefined): RestoreState => ({
   phase: 'Complete',
   reason: 'RestoreComplete',
   message: `all members are serving the data of ${uri ?? 'the snapshot'}; to delete the volumes with the replaced data, delete this EtcdRestore`,
 });
 
-const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said => {
+const finishedState = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): RestoreState => {
   if (past.outcome === 'Failed') {
     return {
       phase: 'Failed',
@@ -63,12 +67,12 @@ const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said 
     };
   }
   const { spec, status } = quorum ?? {};
-  const whole =
+  const isComplete =
     status?.clusterID !== past.clusterID ||
     (status?.operation === undefined &&
       (status?.phase === 'Running' || status?.phase === 'Updating') &&
       (status.readyMembers ?? 0) >= (spec?.replicas ?? 0));
-  return whole
+  return isComplete
     ? complete(past.uri)
     : {
         phase: 'Joining',
@@ -77,33 +81,33 @@ const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said 
       };
 };
 
-const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said => {
-  if (away?.seedNode !== undefined) {
+const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObserved): RestoreState => {
+  if (unavailable?.seedNode !== undefined) {
     return {
       phase: 'Verifying',
       reason: 'NodeLost',
-      message: `node ${away.seedNode}, on which ${of.uri} is being restored, is unavailable: unless it returns soon, the restore restarts on another node; the cluster is untouched`,
+      message: `node ${unavailable.seedNode}, on which ${of.uri} is being restored, is unavailable: unless it returns soon, the restore restarts on another node; the cluster is untouched`,
     };
   }
   if (of.verified === undefined) {
-    const trouble = seed?.trouble;
+    const problem = seed?.problem;
     return {
       phase: 'Verifying',
-      reason: trouble === undefined ? 'RestoreVerifying' : seedFailure(trouble),
+      reason: problem === undefined ? 'RestoreVerifying' : seedFailure(problem),
       message:
-        trouble ??
+        problem ??
         `restoring ${of.uri} to a new volume of ${of.target} and verifying it there; the cluster keeps serving its current data`,
     };
   }
-  const unproven =
-    (away?.members.length ?? 0) === 0
+  const unconfirmed =
+    (unavailable?.members.length ?? 0) === 0
       ? undefined
       : {
           reason: 'NodeLost' as const,
-          why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${away?.members.join(', ')}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+          why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${unavailable?.members.join(', ')}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
         };
-  const { reason, why } = (quorum === undefined ? undefined : hindranceNow(quorum)) ??
-    unproven ?? {
+  const { reason, why } = (quorum === undefined ? undefined : findClusterBlocker(quorum)) ??
+    unconfirmed ?? {
       reason: 'RestoreVerifying' as const,
       why: "it will replace the cluster's data in a few seconds",
     };
@@ -114,7 +118,7 @@ const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said
   };
 };
 
-const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
+const activeState = (of: Restoring, observed: RestoreObserved): RestoreState => {
   const isSwitching = observed.quorum?.status.operation?.kind === 'RestoreInPlace';
   if (of.failed !== undefined) {
     return {
@@ -123,7 +127,7 @@ const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
       message: `${of.failed}; deleting the Pods and the volume created for this restore`,
     };
   }
-  if (!isSwitching) return verifying(of, observed);
+  if (!isSwitching) return verifyingState(of, observed);
   const step = observed.quorum?.status.operation?.step;
   return {
     phase: 'Switching',
@@ -135,33 +139,33 @@ const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
   };
 };
 
-const saidOf = (observed: RestoreObserved): Said => {
+const restoreState = (observed: RestoreObserved): RestoreState => {
   const { restoring, pastRestores = [] } = observed.quorum?.status ?? {};
   const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
-  if (past !== undefined) return ofPast(past, observed);
-  if (restoring?.restoreUID === observed.uid) return ofCurrent(restoring, observed);
+  if (past !== undefined) return finishedState(past, observed);
+  if (restoring?.restoreUID === observed.uid) return activeState(restoring, observed);
   // The EtcdQuorum and its record were deleted, but this status still shows that the restore completed.
   if (observed.status.after !== undefined) return complete(observed.status.uri);
-  const hindrance = hindranceTo(observed, observed.quorum, observed.agentImage);
-  if (hindrance === undefined) {
+  const blocker = findRestoreBlocker(observed, observed.quorum, observed.agentImage);
+  if (blocker === undefined) {
     return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore will start in a few seconds' };
   }
-  const { reason, why, never } = hindrance;
+  const { reason, why, never } = blocker;
   return never
     ? { phase: 'Failed', reason, message: `${why}; the cluster is untouched` }
     : { phase: 'Pending', reason, message: why };
 };
 
-const isOver = (phase: EtcdRestoreStatus['phase']): boolean => phase === 'Complete' || phase === 'Failed';
+const isFinished = (phase: EtcdRestoreStatus['phase']): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** The status fields that the EtcdQuorum still has a record of. The others keep their last value. */
-const facts = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
+const recordedFields = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
   const { restoring, pastRestores = [] } = observed.quorum?.status ?? {};
   const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
   const of = past ?? (restoring?.restoreUID === observed.uid ? restoring : undefined);
   if (of === undefined) return {};
   const { before } = observed.status;
-  const lost = past?.outcome === 'Complete' ? lostOf(past) : undefined;
+  const lost = past?.outcome === 'Complete' ? describeLostData(past) : undefined;
   const replaced = past?.lostClusterID ?? restoring?.clusterID;
   return {
     uri: of.uri,
@@ -188,23 +192,23 @@ const facts = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
 /** The status to write, or undefined if nothing has changed. */
 export const restoreStatus = (observed: RestoreObserved): EtcdRestoreStatus | undefined => {
   const before = observed.status;
-  if (isOver(before.phase)) {
+  if (isFinished(before.phase)) {
     // Once a restore has finished, only the list of remaining volumes can change.
     const kept = before.before?.volumes;
     return kept === undefined || equalJson(kept, observed.volumes)
       ? undefined
       : { ...before, before: { ...before.before, volumes: [...observed.volumes] } };
   }
-  const { phase, reason, message } = saidOf(observed);
+  const { phase, reason, message } = restoreState(observed);
   const at = new Date(observed.now).toISOString();
   const status = phase === 'Complete' ? 'True' : 'False';
   const next: EtcdRestoreStatus = {
     ...before,
-    ...facts(observed),
+    ...recordedFields(observed),
     phase,
-    ...(isOver(phase) ? { completionTime: at } : {}),
+    ...(isFinished(phase) ? { completionTime: at } : {}),
     observedGeneration: observed.generation,
-    conditions: conditions(before.conditions, observed.now, observed.generation, {
+    conditions: buildConditions(before.conditions, observed.now, observed.generation, {
       Ready: { status, reason, message },
     }),
   };

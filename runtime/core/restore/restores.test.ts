@@ -4,7 +4,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { classify, isUnbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { hindranceNow, sourceOf } from './restores.ts';
+import { findClusterBlocker, resolveSource } from './restores.ts';
 import { formFromSnapshot } from './rules.ts';
 
 describe('the source of an EtcdRestore that names an EtcdSnapshot', () => {
@@ -27,7 +27,7 @@ describe('the source of an EtcdRestore that names an EtcdSnapshot', () => {
   });
   const keysOf = (snapshot: EtcdSnapshot, named?: string): string | undefined => {
     const encryption = named === undefined ? {} : { encryption: { keySecretRef: { name: named } } };
-    const source = sourceOf({ source: { snapshotRef: { name: 'last' }, ...encryption } }, snapshot);
+    const source = resolveSource({ source: { snapshotRef: { name: 'last' }, ...encryption } }, snapshot);
     return source.is === 'known' ? source.location.encryption?.keySecretRef.name : source.why;
   };
 
@@ -45,7 +45,7 @@ describe('the source of an EtcdRestore that names two stores', () => {
       pvc: { claimName: 'backups', subPath: 'a' },
       s3: { endpoint: 'https://s3', bucket: 'b', key: 'a' },
     };
-    const found = sourceOf({ source }, undefined);
+    const found = resolveSource({ source }, undefined);
     assert.ok(found.is === 'unknown' && found.never);
     assert.match(found.why, /^spec\.source must have exactly one of s3 and pvc/);
   });
@@ -56,10 +56,10 @@ describe('an in-place restore', () => {
     const { quorum } = parseObserved('formed c1\nwant 3\nslot 0');
     assert.ok(quorum);
     const takingOver = { clusterID: 'c1', since: '2030-01-01T00:00:00Z', size: 1 };
-    const hindrance = (oldMembers: { id: string; name: string }[]) =>
-      hindranceNow({ ...quorum, status: { ...quorum.status, takingOver: { ...takingOver, oldMembers } } });
-    assert.match(hindrance([{ id: 'a1', name: 'mydb-0' }])?.why ?? '', /the takeover has to finish first/);
-    assert.equal(hindrance([]), undefined);
+    const blocker = (oldMembers: { id: string; name: string }[]) =>
+      findClusterBlocker({ ...quorum, status: { ...quorum.status, takingOver: { ...takingOver, oldMembers } } });
+    assert.match(blocker([{ id: 'a1', name: 'mydb-0' }])?.why ?? '', /the takeover has to finish first/);
+    assert.equal(blocker([]), undefined);
   });
 });
 
@@ -70,7 +70,7 @@ describe('a cluster that bootstraps from a snapshot', () => {
     const quorum = { ...observed.quorum, spec: { ...observed.quorum.spec, restore: { source: {} } } };
     const s = classify({ ...observed, quorum });
     assert.ok(isUnbootstrapped(s));
-    const step = formFromSnapshot.answer(s);
+    const step = formFromSnapshot.evaluate(s);
     assert.ok(step?.do === 'AskHuman');
     assert.match(step.message, /^spec\.bootstrap\.restore\.source must have exactly one of s3 and pvc/);
   });
@@ -99,7 +99,7 @@ slot 0 begun=aaaaa | pod aaaaa running ready locked | answers c2/a1@${answered} 
     };
     const s = classify({ ...observed, quorum });
     assert.ok(isUnbootstrapped(s));
-    return formFromSnapshot.answer(s);
+    return formFromSnapshot.evaluate(s);
   };
 
   it('accepts the snapshot of an empty cluster, for which etcdutl yields a lower revision', () => {

@@ -13,7 +13,7 @@ import { locationName, readLocation } from '../store/stores.ts';
 export type Restoring = EtcdQuorumRestoring;
 
 /** The location of the snapshot that an EtcdRestore refers to, or why it is unknown. */
-export const sourceOf = (
+export const resolveSource = (
   { source }: Pick<EtcdRestoreSpec, 'source'>,
   snapshot: EtcdSnapshot | undefined,
 ): RestoreSource => {
@@ -39,22 +39,22 @@ export const sourceOf = (
   return { is: 'known', location: encryption === undefined ? location : { ...location, encryption }, uri, sha256 };
 };
 
-export type Hindrance = {
+export type Blocker = {
   readonly reason: Reason;
   readonly why: string;
   /** True if this restore can never start. */
   readonly never: boolean;
 };
 
-const waits = (reason: Reason, why: string): Hindrance => ({ reason, why, never: false });
-const refused = (why: string): Hindrance => ({ reason: 'RestoreRefused', why, never: true });
+const waits = (reason: Reason, why: string): Blocker => ({ reason, why, never: false });
+const refused = (why: string): Blocker => ({ reason: 'RestoreRefused', why, never: true });
 
 /** Why a restore cannot start, or undefined if it can. */
-export const hindranceTo = (
+export const findRestoreBlocker = (
   restore: Pick<ObservedRestore, 'uid' | 'clusterID' | 'source'>,
   quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined,
   agentImage: string | undefined,
-): Hindrance | undefined => {
+): Blocker | undefined => {
   if (quorum === undefined) return waits('ClusterNotFound', 'the EtcdCluster does not exist in this namespace');
   const { spec, status } = quorum;
   const { clusterID, restoring, pastRestores = [] } = status;
@@ -83,17 +83,17 @@ export const hindranceTo = (
   if (restoring !== undefined && restoring.restoreUID !== restore.uid) {
     return waits('RestoreWaiting', `EtcdRestore ${restoring.restore} has to finish first`);
   }
-  return hindranceNow(quorum);
+  return findClusterBlocker(quorum);
 };
 
 /** Why a restore cannot start, or a verified one cannot replace the data, at the moment. */
-export const hindranceNow = ({
+export const findClusterBlocker = ({
   spec,
   status,
 }: {
   readonly spec: EtcdQuorumSpec;
   readonly status: EtcdQuorumStatus;
-}): Hindrance | undefined => {
+}): Blocker | undefined => {
   const { operation, phase, restoring, takingOver } = status;
   if (spec.replicas === 0)
     return waits('ClusterPaused', 'the cluster is paused: increase replicas to continue the restore');
@@ -112,24 +112,26 @@ export const hindranceNow = ({
     : waits('RestoreWaiting', `${operation.kind} of ${operation.target ?? 'a member'} has to finish first`);
 };
 
-const isOver = ({ phase }: ObservedRestore): boolean => phase === 'Complete' || phase === 'Failed';
+const isFinished = ({ phase }: ObservedRestore): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** The oldest restore that can start. */
 export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
   const past = s.quorum?.status.pastRestores ?? [];
   return (s.observed.restores ?? [])
-    .filter((one) => !isOver(one) && !one.deleting && !past.some(({ restoreUID }) => restoreUID === one.uid))
-    .filter((one) => hindranceTo(one, s.quorum, s.observed.agentImage) === undefined)
+    .filter((one) => !isFinished(one) && !one.deleting && !past.some(({ restoreUID }) => restoreUID === one.uid))
+    .filter((one) => findRestoreBlocker(one, s.quorum, s.observed.agentImage) === undefined)
     .toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1))[0];
 };
 
 /** Whether the EtcdRestore for the current restore still exists, according to the cache. */
-export const isWanted = ({ restores = [] }: Observed, { restoreUID }: Restoring): boolean =>
+export const isStillRequested = ({ restores = [] }: Observed, { restoreUID }: Restoring): boolean =>
   restores.some(({ uid, deleting }) => uid === restoreUID && !deleting);
 
 /**
  * Whether an EtcdRestore still refers to the cluster that it replaced, whose volumes are kept until the user deletes
  * that EtcdRestore.
  */
-export const isKept = ({ restores = [] }: Pick<Observed, 'restores'>, clusterID: string | undefined): boolean =>
-  restores.some((one) => one.clusterID === clusterID && one.phase !== 'Failed');
+export const isReferencedByRestore = (
+  { restores = [] }: Pick<Observed, 'restores'>,
+  clusterID: string | undefined,
+): boolean => restores.some((one) => one.clusterID === clusterID && one.phase !== 'Failed');

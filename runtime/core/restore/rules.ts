@@ -3,23 +3,23 @@
  * starts, and the others join as learners and replicate from it. If every volume were seeded, a partially restored
  * member could vote with different data under the same cluster ID, which etcd would not detect.
  */
-import { incarnationName, seedOf } from '../../../api/names.ts';
-import { foreignSaid } from '../bootstrap/foreign-members.ts';
-import { bootstrapped, clearing, isOtherVolume } from '../bootstrap/rules.ts';
+import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
+import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
+import { clearAttempt, isVolumeOutdated, recordIfBootstrapped } from '../bootstrap/rules.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { allPods, allVolumes, refusedSpec } from '../pods/member-predicates.ts';
-import { isLeftBehind } from '../repair/lost-nodes.ts';
+import { allPods, allVolumes, checkMemberSpecs } from '../pods/member-predicates.ts';
+import { isTerminatingOnUnavailableNode } from '../repair/lost-nodes.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { locationName, readLocation } from '../store/stores.ts';
-import { beginAgain, filled, nextToDelete, type SeedWords, started } from './seeded.ts';
-import { isBeyond, REVISION_BUMP, restoreRecord, seedPodName } from './seeding.ts';
+import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
+import { isAboveSeenRevisions, REVISION_BUMP, restoreRecord, seedPodName } from './seeding.ts';
 
 type Restore = { readonly slot: Slot; readonly incarnation: string; readonly step: string; readonly revision: bigint };
 
-const inFlight = (s: ClusterState): Restore | undefined => {
+const readRestore = (s: ClusterState): Restore | undefined => {
   const { operation } = s.quorum?.status ?? {};
   const slot = s.slots.find(({ member }) => member.name === operation?.target);
   if (operation?.recovery === undefined || operation.incarnation === undefined || slot === undefined) return undefined;
@@ -31,7 +31,8 @@ const inFlight = (s: ClusterState): Restore | undefined => {
   };
 };
 
-const fills = ({ name }: ObservedPod, volume: string): boolean => name === volume || name === seedOf(volume);
+const usesVolume = ({ name }: ObservedPod, volume: string): boolean =>
+  name === volume || name === seedPodNameFor(volume);
 
 const begin = (s: ClusterState, location: StoreLocation): Step => {
   const { etcdCluster, namespaceTerminating } = s.observed;
@@ -43,7 +44,7 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
       why: 'the spec now names a snapshot to bootstrap from',
     };
   }
-  const exists = bootstrapped(s, attempt);
+  const exists = recordIfBootstrapped(s, attempt);
   if (exists !== undefined) return exists;
   if (!etcdCluster.known) return wait('Restoring', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
   if (!namespaceTerminating.known) {
@@ -55,30 +56,30 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
   }
   // An earlier restore may have left Pods on an unavailable node. They never had clients or peers, so there is no need
   // to wait for them to terminate.
-  const unreachable = allPods(s).filter(isLeftBehind);
-  const clear = clearing(
+  const unreachable = allPods(s).filter(isTerminatingOnUnavailableNode);
+  const clear = clearAttempt(
     s,
     'the EtcdQuorum has no record of this restore',
     allPods(s).filter((pod) => !unreachable.includes(pod)),
-    allVolumes(s).filter(({ name, deleting }) => !deleting || !unreachable.some((pod) => fills(pod, name))),
+    allVolumes(s).filter(({ name, deleting }) => !deleting || !unreachable.some((pod) => usesVolume(pod, name))),
   );
   if (clear !== undefined) return clear;
   if (s.quorum?.spec.replicas === 0) return wait('Paused', 'replicas is 0: increase it to start the restore');
   if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
   const slot = s.slots.find(({ member }) => !member.deleting);
   if (slot === undefined) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
-  return refusedSpec([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: locationName(location) };
+  return checkMemberSpecs([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: locationName(location) };
 };
 
 /** Deletes the Pods, then the volumes, and finally the record that identifies them as belonging to this restore. */
-const giveUp = ({ slot: { member }, step }: Restore, why: string): Step => {
+const abandon = ({ slot: { member }, step }: Restore, why: string): Step => {
   const { pods, volumes, done } = nextToDelete(member.pods, member.volumes);
   return step === 'abandoned' && !done && pods.length + volumes.length === 0
     ? wait('Restoring', `${why}; waiting for the Pod and volume of ${member.name} to be deleted`, RETRY_MS)
     : { do: 'AbandonRestore', why, pods, volumes, done };
 };
 
-const wordsOf = ({ slot: { member } }: Restore, location: StoreLocation): SeedWords => ({
+const seedMessages = ({ slot: { member } }: Restore, location: StoreLocation): SeedMessages => ({
   reason: 'Restoring',
   filling: `restoring ${locationName(location)} to the volume of ${member.name}`,
   starting: `${member.name} is starting with the restored data`,
@@ -87,7 +88,7 @@ const wordsOf = ({ slot: { member } }: Restore, location: StoreLocation): SeedWo
 });
 
 /** Describes a spec change since the restore started that blocks or invalidates it. */
-const changeOf = (
+const describeSpecChange = (
   s: ClusterState,
   { slot, incarnation, step }: Restore,
   location: StoreLocation,
@@ -95,12 +96,12 @@ const changeOf = (
   const { member } = slot;
   if (s.quorum?.status.operation?.recovery?.source !== locationName(location))
     return 'the spec now names another snapshot';
-  if (isOtherVolume(slot)) return `the storage spec of ${member.name} has changed`;
+  if (isVolumeOutdated(slot)) return `the storage spec of ${member.name} has changed`;
   const filling = member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
-  const { trouble, madeFrom } = filling?.seed ?? {};
+  const { problem, createdFrom } = filling?.seed ?? {};
   // A Pod that is making progress may continue. Only a stuck one needs the corrected spec.
-  const isStuck = step === 'filling' && (trouble ?? filling?.unschedulable) !== undefined;
-  return isStuck && madeFrom !== undefined && madeFrom !== restoreRecord(location, member.restartHash)
+  const isStuck = step === 'filling' && (problem ?? filling?.unschedulable) !== undefined;
+  return isStuck && createdFrom !== undefined && createdFrom !== restoreRecord(location, member.restartHash)
     ? 'settings that the restore depends on have changed'
     : undefined;
 };
@@ -108,29 +109,36 @@ const changeOf = (
 /**
  * Recreates the member's Pod from the corrected spec if etcd cannot start in it. The restored data stays on the volume.
  */
-const corrected = ({ slot: { member, pod } }: Restore): Step | undefined =>
+const recreateOutdatedPod = ({ slot: { member, pod } }: Restore): Step | undefined =>
   pod === undefined || pod.deleting || pod.container.state === 'running' || pod.restartHash === member.restartHash
     ? undefined
     : { do: 'DeletePods', reason: 'Restarting', why: `the Pod spec of ${member.name} has changed`, pods: [named(pod)] };
 
-const onLoss = (s: ClusterState, of: Restore) => beginAgain(s, (why) => giveUp(of, why));
+const restartOnNodeLoss = (s: ClusterState, restore: Restore) =>
+  restartAfterNodeLoss(s, (why) => abandon(restore, why));
 
-const filling = (s: ClusterState, of: Restore, location: StoreLocation): Step => {
-  const { slot, incarnation } = of;
+const filling = (s: ClusterState, restore: Restore, location: StoreLocation): Step => {
+  const { slot, incarnation } = restore;
   const clusterToken = `${s.quorum?.controllerUID ?? s.quorum?.uid ?? ''}-${incarnation}`;
-  const make: Step = { do: 'SeedFromSnapshot', member: named(slot.member), incarnation, location, clusterToken };
-  const next = filled(s, of, wordsOf(of, location), make, onLoss(s, of));
+  const createSeedPod: Step = {
+    do: 'SeedFromSnapshot',
+    member: named(slot.member),
+    incarnation,
+    location,
+    clusterToken,
+  };
+  const next = awaitSeed(s, restore, seedMessages(restore, location), createSeedPod, restartOnNodeLoss(s, restore));
   return 'do' in next ? next : { do: 'AdvanceRestore', revision: next.revision, snapshot: next.sha256 };
 };
 
-const starting = (s: ClusterState, of: Restore, location: StoreLocation): Step => {
-  const { slot, revision } = of;
-  const again = corrected(of);
+const startRestoredMember = (s: ClusterState, restore: Restore, location: StoreLocation): Step => {
+  const { slot, revision } = restore;
+  const again = recreateOutdatedPod(restore);
   if (again !== undefined) return again;
-  const lost = giveUp(of, `the volume of ${slot.member.name} was lost`);
-  const next = started(s, of, wordsOf(of, location), lost, onLoss(s, of));
+  const lost = abandon(restore, `the volume of ${slot.member.name} was lost`);
+  const next = awaitStart(s, restore, seedMessages(restore, location), lost, restartOnNodeLoss(s, restore));
   if ('do' in next) return next;
-  if (!isBeyond(revision, { answered: next.revision, bump: REVISION_BUMP })) {
+  if (!isAboveSeenRevisions(revision, { answered: next.revision, bump: REVISION_BUMP })) {
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
@@ -142,7 +150,7 @@ const starting = (s: ClusterState, of: Restore, location: StoreLocation): Step =
 
 export const formFromSnapshot: Rule<Unbootstrapped> = {
   about: 'RestoreAtStart',
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum } = s;
     const source = quorum.spec.restore?.source;
     const { operation } = quorum.status;
@@ -154,25 +162,25 @@ export const formFromSnapshot: Rule<Unbootstrapped> = {
       return { do: 'AskHuman', reason: 'RestoreRefused', message };
     }
     if (!isBegun && location !== undefined) return begin(s, location);
-    const of = inFlight(s);
-    if (of === undefined) {
+    const restore = readRestore(s);
+    if (restore === undefined) {
       return wait('Restoring', `waiting for EtcdMember ${operation?.target ?? '?'}`, RETRY_MS);
     }
-    const own = [incarnationName(of.slot.member.name, of.incarnation)];
+    const own = [incarnationName(restore.slot.member.name, restore.incarnation)];
     const other = s.slots
       .flatMap(({ member }) => [...member.pods, ...member.volumes])
       .find(
         ({ name, deleting }) =>
-          !deleting && !own.includes(name) && name !== seedPodName(of.slot.member.name, of.incarnation),
+          !deleting && !own.includes(name) && name !== seedPodName(restore.slot.member.name, restore.incarnation),
       );
-    if (of.slot.member.deleting) return giveUp(of, `EtcdMember ${of.slot.member.name} was deleted`);
-    if (of.step === 'abandoned') return giveUp(of, 'an earlier attempt of this restore was abandoned');
-    if (other !== undefined) return giveUp(of, `${other.name} does not belong to this restore`);
-    const foreign = foreignSaid(s);
-    if (foreign !== undefined) return giveUp(of, foreign);
-    if (location === undefined) return giveUp(of, 'the spec no longer names a snapshot');
-    const change = changeOf(s, of, location);
-    if (change !== undefined) return giveUp(of, change);
-    return of.step === 'filling' ? filling(s, of, location) : starting(s, of, location);
+    if (restore.slot.member.deleting) return abandon(restore, `EtcdMember ${restore.slot.member.name} was deleted`);
+    if (restore.step === 'abandoned') return abandon(restore, 'an earlier attempt of this restore was abandoned');
+    if (other !== undefined) return abandon(restore, `${other.name} does not belong to this restore`);
+    const foreign = describeForeignObjects(s);
+    if (foreign !== undefined) return abandon(restore, foreign);
+    if (location === undefined) return abandon(restore, 'the spec no longer names a snapshot');
+    const change = describeSpecChange(s, restore, location);
+    if (change !== undefined) return abandon(restore, change);
+    return restore.step === 'filling' ? filling(s, restore, location) : startRestoredMember(s, restore, location);
   },
 };

@@ -4,7 +4,7 @@ import { seedFailure } from './seed-failures.ts';
 
 describe('the reason for a seed failure', () => {
   test("is derived from the prefix of the agent's message", () => {
-    for (const [words, reason] of [
+    for (const [message, reason] of [
       ['fetch ended with 1: NotFound: restore s3://b/k: there is no such object', 'SnapshotMissing'],
       ['fetch ended with 1: BucketMissing: restore s3://b/k: The bucket is not there', 'StoreMissing'],
       ['fetch ended with 1: AccessDenied: find s3://b/k: no', 'StoreAccessDenied'],
@@ -24,19 +24,19 @@ describe('the reason for a seed failure', () => {
       ],
       ['0/3 nodes are available: persistentvolumeclaim "backups" not found.', 'StoreMissing'],
     ] as const) {
-      assert.equal(seedFailure(words), reason, words);
+      assert.equal(seedFailure(message), reason, message);
     }
   });
 
   test('is SeedingFailed for any other message', () => {
-    for (const words of [
+    for (const message of [
       undefined,
       'copy ended with 1: no database of etcd',
       'restore ended with 1: NotFound',
       'fetch ended with 137: OOMKilled: it needed more memory than 512Mi',
       'broken',
     ]) {
-      assert.equal(seedFailure(words), 'SeedingFailed', words);
+      assert.equal(seedFailure(message), 'SeedingFailed', message);
     }
   });
 });

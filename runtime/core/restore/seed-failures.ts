@@ -2,7 +2,7 @@
 import type { Reason } from '../../../api/reasons.ts';
 
 /** Maps the prefix of an agent message to a reason. The first entries are store errors. */
-const SAID: Readonly<Record<string, Reason>> = {
+const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
   NotFound: 'SnapshotMissing',
   BucketMissing: 'StoreMissing',
   AccessDenied: 'StoreAccessDenied',
@@ -24,16 +24,16 @@ const SAID: Readonly<Record<string, Reason>> = {
 };
 
 /** The message has the form `STEP ended with 1: Reason: …`. */
-const word = (trouble: string): string | undefined => /^\S+ ended with \d+: ([A-Za-z]+): /.exec(trouble)?.[1];
+const parsePrefix = (message: string): string | undefined => /^\S+ ended with \d+: ([A-Za-z]+): /.exec(message)?.[1];
 
-export const seedFailure = (trouble: string | undefined): Reason => {
-  if (trouble === undefined) return 'SeedingFailed';
-  const said = SAID[word(trouble) ?? ''];
-  if (said !== undefined) return said;
+export const seedFailure = (message: string | undefined): Reason => {
+  if (message === undefined) return 'SeedingFailed';
+  const reason = REASONS_BY_PREFIX[parsePrefix(message) ?? ''];
+  if (reason !== undefined) return reason;
   // These steps run etcd's binaries with the memory limit from the spec, which the user can raise. The agent's limit is
   // fixed.
-  if (/^(unpack|opened|survivor|restore) ended with \d+: OOMKilled: /.test(trouble)) return 'OutOfMemory';
+  if (/^(unpack|opened|survivor|restore) ended with \d+: OOMKilled: /.test(message)) return 'OutOfMemory';
   // Messages from the kubelet and the scheduler about a missing Secret or PersistentVolumeClaim.
-  if (/secret "[^"]+" not found|couldn't find key .* in Secret/.test(trouble)) return 'SecretMissing';
-  return /persistentvolumeclaim "[^"]+" not found/.test(trouble) ? 'StoreMissing' : 'SeedingFailed';
+  if (/secret "[^"]+" not found|couldn't find key .* in Secret/.test(message)) return 'SecretMissing';
+  return /persistentvolumeclaim "[^"]+" not found/.test(message) ? 'StoreMissing' : 'SeedingFailed';
 };

@@ -3,9 +3,9 @@ import { describe, test } from 'node:test';
 import { CONTAINER } from '../../../api/names.ts';
 import { DEFAULT_INSTALLATION } from '../store/installation.ts';
 import type { LocationOf } from '../store/location.ts';
-import { isBeyond, type Seeding, seedPod } from './seeding.ts';
+import { isAboveSeenRevisions, type Seeding, seedPod } from './seeding.ts';
 
-const CLAIMED = 'registry.example.org/tenant/etcd:v3.6.17';
+const SPEC_IMAGE = 'registry.example.org/tenant/etcd:v3.6.17';
 const secrets = { credentialsSecretRef: { name: 's3' }, caBundleSecretRef: { name: 'ca' } };
 const bucket: LocationOf<'s3'> = { kind: 's3', endpoint: 'https://s3', bucket: 'b', key: 'k.db' };
 
@@ -25,7 +25,7 @@ const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage'][
       clusterName: 'orders',
       version: '3.6.17',
       storage: { medium, retention: 'Delete' },
-      template: { metadata: {}, spec: { containers: [{ name: CONTAINER, image: CLAIMED }] } },
+      template: { metadata: {}, spec: { containers: [{ name: CONTAINER, image: SPEC_IMAGE }] } },
       ...(medium === 'Memory' ? {} : { volumeClaimTemplate: { metadata: {}, spec: {} } }),
     },
   });
@@ -33,11 +33,11 @@ const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage'][
 };
 
 test('restored revisions are above those that clients have seen, even if the snapshot has no keys', () => {
-  assert.equal(isBeyond(21n, { answered: 1_021n, bump: 1_000n }), true);
+  assert.equal(isAboveSeenRevisions(21n, { answered: 1_021n, bump: 1_000n }), true);
   // With etcd 3.6.16, an empty snapshot at revision 1 restored with --bump-revision=1000000003 serves at 1000000003.
-  assert.equal(isBeyond(4n, { answered: 1_000_000_003n, bump: 1_000_000_003n }), true);
-  assert.equal(isBeyond(4n, { answered: 3n, bump: 1_000n }), false, 'this is not the restored data');
-  assert.equal(isBeyond(2_000n, { answered: 1_021n, bump: 1_000n }), false);
+  assert.equal(isAboveSeenRevisions(4n, { answered: 1_000_000_003n, bump: 1_000_000_003n }), true);
+  assert.equal(isAboveSeenRevisions(4n, { answered: 3n, bump: 1_000n }), false, 'this is not the restored data');
+  assert.equal(isAboveSeenRevisions(2_000n, { answered: 1_021n, bump: 1_000n }), false);
 });
 
 describe('the seed Pod for a snapshot', () => {
@@ -50,12 +50,12 @@ describe('the seed Pod for a snapshot', () => {
   test('runs the image from the spec if it has no ServiceAccount, and exposes no Secret to it', () => {
     const { all, ...pod } = podFrom({ ...bucket, ...secrets, encryption: { keySecretRef: { name: 'keys' } } });
     assert.equal(pod.serviceAccountName, undefined);
-    const claimed = all.filter(({ image }) => image === CLAIMED);
+    const fromSpec = all.filter(({ image }) => image === SPEC_IMAGE);
     assert.deepEqual(
-      claimed.map(({ name }) => name),
+      fromSpec.map(({ name }) => name),
       ['unpack', 'opened', 'restore'],
     );
-    for (const { env, envFrom, volumeMounts } of claimed) {
+    for (const { env, envFrom, volumeMounts } of fromSpec) {
       assert.deepEqual([env, envFrom], [undefined, undefined]);
       assert.deepEqual(
         volumeMounts?.map(({ name }) => name),

@@ -15,9 +15,9 @@ import {
   incarnationName,
   LABELS,
   peerURL,
-  SEED_ENDING,
   SEED_ROLE,
-  seedOf,
+  SEED_SUFFIX,
+  seedPodNameFor,
 } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { compare } from '../../../api/quantity.ts';
@@ -34,7 +34,11 @@ import { storeAccess, storeOf } from '../store/stores.ts';
  * V8 collects garbage at a multiple of the semi-space size. A small semi-space therefore uses less memory, and is
  * faster because it fits into the CPU caches.
  */
-export const AGENT = ['/usr/local/bin/node', '--max-semi-space-size=2', '/opt/etcd-operator/lib/agent.mjs'] as const;
+export const AGENT_COMMAND = [
+  '/usr/local/bin/node',
+  '--max-semi-space-size=2',
+  '/opt/etcd-operator/lib/agent.mjs',
+] as const;
 
 /**
  * The amount added to the revision of restored data. Clients may have seen the revisions of lost writes, and if etcd
@@ -47,7 +51,7 @@ export const REVISION_BUMP = 1_000_000_000n;
  * The bump for data that ends at `revision`, given that the lost cluster reached `known`. An old snapshot of a busy
  * cluster may be more than {@link REVISION_BUMP} revisions behind.
  */
-export const bumpOver = (known: bigint | undefined, revision: bigint): bigint =>
+export const revisionBump = (known: bigint | undefined, revision: bigint): bigint =>
   REVISION_BUMP + (known !== undefined && known > revision ? known - revision : 0n);
 
 /**
@@ -55,8 +59,10 @@ export const bumpOver = (known: bigint | undefined, revision: bigint): bigint =>
  * bump here, because etcdutl adds the bump to the highest revision of any key. An empty cluster is at revision 1 but
  * has no keys, and could then never be restored.
  */
-export const isBeyond = (observed: bigint, { answered, bump }: { readonly answered: bigint; readonly bump: bigint }) =>
-  answered >= bump && answered > observed;
+export const isAboveSeenRevisions = (
+  observed: bigint,
+  { answered, bump }: { readonly answered: bigint; readonly bump: bigint },
+) => answered >= bump && answered > observed;
 
 export type Seeding = {
   readonly namespace: string;
@@ -67,7 +73,7 @@ export type Seeding = {
   /** etcd's initial-cluster-token for the new cluster. It must be new, because etcd derives the cluster ID from it. */
   readonly clusterToken: string;
   readonly source: SeedSource;
-  /** See {@link bumpOver}. */
+  /** See {@link revisionBump}. */
   readonly bump: bigint;
   /** The Secret with the root password, if authentication is enabled. */
   readonly credentials: string | undefined;
@@ -75,7 +81,7 @@ export type Seeding = {
   readonly installation: Installation;
   readonly clusterUID: string | undefined;
   /** See {@link restoreRecord}. */
-  readonly madeFrom?: string | undefined;
+  readonly createdFrom?: string | undefined;
 };
 
 /**
@@ -86,15 +92,15 @@ export const restoreRecord = (location: StoreLocation, restartHash: string): str
   JSON.stringify([location, restartHash]);
 
 /** The environment variable that passes the restore request to the agent as JSON. It contains no secrets. */
-export const RESTORE_ORDER = 'ETCD_OPERATOR_RESTORE';
+export const RESTORE_REQUEST_ENV = 'ETCD_OPERATOR_RESTORE';
 
-export const seedPodName = (member: string, token: string): string => seedOf(incarnationName(member, token));
+export const seedPodName = (member: string, token: string): string => seedPodNameFor(incarnationName(member, token));
 
 /** Whether this is a seed Pod, which has no clients or peers and therefore neither accepts writes nor votes. */
-export const isSeedPod = ({ name }: { readonly name: string }): boolean => name.endsWith(SEED_ENDING);
+export const isSeedPod = ({ name }: { readonly name: string }): boolean => name.endsWith(SEED_SUFFIX);
 
 /** Directory for intermediate files, next to the data directory on the new volume. */
-const WORK = `${DATA_MOUNT}/recovery`;
+const WORK_DIR = `${DATA_MOUNT}/recovery`;
 const SOURCE_MOUNT = '/source';
 const SOURCE_VOLUME = 'source';
 
@@ -116,7 +122,7 @@ const agentResourcesFor = ({ template }: EtcdMemberSpec): ResourceRequirements =
 type Agent = (step: string, args: readonly string[], mounts: Container['volumeMounts']) => Container;
 type Server = (step: string, command: readonly string[], mounts?: VolumeMount[]) => Container;
 
-type Filled = {
+type SeedSteps = {
   readonly steps: readonly Container[];
   readonly volumes: readonly Volume[];
 };
@@ -148,14 +154,18 @@ const fromSurvivor = (
   { spec, credentials }: Seeding,
   source: Extract<SeedSource, { from: 'survivor' }>,
   { agent, server }: Builders,
-): Filled => {
+): SeedSteps => {
   // Only the mount is read-only, because a volume that is attached read-only could not replay its file system journal.
   const old = { name: SOURCE_VOLUME, mountPath: SOURCE_MOUNT, readOnly: true };
-  const save = agent('save', ['--endpoint', PRIVATE_CLIENT, '--work', WORK, '--cluster-id', source.clusterID], [DATA]);
-  const copy = { name: source.volume, dataDirectory: `${WORK}/copy` };
+  const save = agent(
+    'save',
+    ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR, '--cluster-id', source.clusterID],
+    [DATA],
+  );
+  const copy = { name: source.volume, dataDirectory: `${WORK_DIR}/copy` };
   return {
     steps: [
-      agent('copy', ['--from', `${SOURCE_MOUNT}/${source.volume}`, '--work', WORK], [old, DATA]),
+      agent('copy', ['--from', `${SOURCE_MOUNT}/${source.volume}`, '--work', WORK_DIR], [old, DATA]),
       {
         // This etcd runs on the copy, as a sidecar to the following steps. --force-new-cluster removes all other
         // members from its data, so it must never reach them: it listens only inside this Pod and stops with it.
@@ -172,16 +182,16 @@ const fromSurvivor = (
  * Opens the snapshot in a temporary etcd. The original revisions are kept, so that the hash and key count can be
  * compared with those recorded when the snapshot was taken.
  */
-const openedData = (
+const verificationSteps = (
   { spec, credentials }: Pick<Seeding, 'spec'> & Partial<Pick<Seeding, 'credentials'>>,
   { agent, server }: Builders,
 ): readonly Container[] => {
-  const copy = { name: 'opened', dataDirectory: `${WORK}/opened` };
+  const copy = { name: 'opened', dataDirectory: `${WORK_DIR}/opened` };
   return [
-    server('unpack', restoreCommand({ ...copy, snapshot: `${WORK}/snapshot.db` })),
+    server('unpack', restoreCommand({ ...copy, snapshot: `${WORK_DIR}/snapshot.db` })),
     { ...server('opened', privateEtcdCommand(copy, ...quotaOption(spec))), restartPolicy: 'Always' },
     {
-      ...agent('check', ['--endpoint', PRIVATE_CLIENT, '--work', WORK], [DATA]),
+      ...agent('check', ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR], [DATA]),
       ...(credentials === undefined ? {} : { env: formerRootLogin(credentials) }),
     },
   ];
@@ -191,12 +201,12 @@ const fromSnapshot = (
   of: Pick<Seeding, 'spec' | 'installation'> & Partial<Pick<Seeding, 'credentials'>>,
   source: Extract<SeedSource, { from: 'snapshot' }>,
   { agent, server }: Builders,
-  work: string = WORK,
+  work: string = WORK_DIR,
   on: VolumeMount = DATA,
-): Filled => {
+): SeedSteps => {
   const store = storeAccess(source.location, true, of.installation);
   const { location, opened, sha256 } = source;
-  const order = {
+  const request = {
     source: location,
     version: of.spec.version,
     ...present({ opened, sha256 }),
@@ -205,9 +215,9 @@ const fromSnapshot = (
     steps: [
       {
         ...agent('fetch', ['--work', work], [on, ...store.mounts]),
-        env: [{ name: RESTORE_ORDER, value: JSON.stringify(order) }, ...store.env],
+        env: [{ name: RESTORE_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
       },
-      ...(opened === true ? openedData(of, { agent, server }) : []),
+      ...(opened === true ? verificationSteps(of, { agent, server }) : []),
     ],
     volumes: store.volumes,
   };
@@ -233,7 +243,7 @@ const builders = (
     agent: (step, args, mounts) => ({
       name: step,
       image: agentImage,
-      command: [...AGENT, step, ...args],
+      command: [...AGENT_COMMAND, step, ...args],
       resources: agentResources,
       ...common,
       volumeMounts: mounts ?? [],
@@ -254,7 +264,7 @@ type Restored = Pick<Seeding, 'namespace' | 'member' | 'spec' | 'token' | 'clust
 /**
  * The etcdutl command that restores the snapshot in `work`, run with the etcd version that will start on the result.
  */
-const restoring = (
+const buildRestoreCommand = (
   { namespace, member, spec, token, clusterToken, bump }: Restored,
   work: string,
 ): readonly string[] => {
@@ -272,7 +282,7 @@ const restoring = (
  * The ServiceAccount with which the Pod authenticates to the store. An in-memory member gets none, because its own Pod
  * has to download the snapshot again without one, and it is better to fail here, where that does no harm.
  */
-const accountOf = ({ source, spec }: Seeding): string | undefined =>
+const storeServiceAccount = ({ source, spec }: Seeding): string | undefined =>
   source.from === 'snapshot' && spec.volumeClaimTemplate !== undefined
     ? storeOf(source.location).access.serviceAccountName
     : undefined;
@@ -281,10 +291,10 @@ export const seedPod = (of: Seeding): Pod => {
   const { spec, member, token, namespace, source } = of;
   const { metadata, spec: pod } = spec.template;
   const name = incarnationName(member, token);
-  const serviceAccountName = accountOf(of);
+  const serviceAccountName = storeServiceAccount(of);
   const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version);
   const { agent, server } = builders(of, agentResourcesFor(spec), trustedImage);
-  const filled =
+  const seedSteps =
     source.from === 'survivor'
       ? fromSurvivor(of, source, { agent, server })
       : fromSnapshot(of, source, { agent, server });
@@ -304,7 +314,7 @@ export const seedPod = (of: Seeding): Pod => {
       },
       annotations: {
         [ANNOTATIONS.clusterUID]: of.clusterUID ?? '',
-        ...present({ [ANNOTATIONS.restoring]: of.madeFrom }),
+        ...present({ [ANNOTATIONS.restoring]: of.createdFrom }),
       },
       ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),
     },
@@ -324,10 +334,10 @@ export const seedPod = (of: Seeding): Pod => {
         priorityClassName: pod.priorityClassName,
         imagePullSecrets: pod.imagePullSecrets,
       }),
-      initContainers: [...filled.steps, server('restore', restoring(of, WORK))],
-      containers: [agent('report', ['--work', WORK, '--to', `${DATA_MOUNT}/${name}`], [DATA])],
+      initContainers: [...seedSteps.steps, server('restore', buildRestoreCommand(of, WORK_DIR))],
+      containers: [agent('report', ['--work', WORK_DIR, '--to', `${DATA_MOUNT}/${name}`], [DATA])],
       volumes: [
-        ...filled.volumes,
+        ...seedSteps.volumes,
         // For an in-memory member this Pod is only a dry run, and the member's own Pod restores the data again.
         spec.volumeClaimTemplate === undefined
           ? { name: DATA_VOLUME, emptyDir: {} }
@@ -338,7 +348,7 @@ export const seedPod = (of: Seeding): Pod => {
 };
 
 export const PLACE_STEP = 'place';
-const MEMORY_WORK = '/recovery';
+const MEMORY_WORK_DIR = '/recovery';
 const MEMORY_WORK_VOLUME = 'recovery';
 
 /**
@@ -350,17 +360,17 @@ export const memoryFill = (
   of: Restored & Pick<Seeding, 'agentImage' | 'installation'> & Pick<MemoryFill, 'location' | 'sha256'>,
 ): { readonly steps: readonly Container[]; readonly volumes: readonly Volume[] } => {
   const { spec, member, token, location, sha256 } = of;
-  const work = { name: MEMORY_WORK_VOLUME, mountPath: MEMORY_WORK };
+  const work = { name: MEMORY_WORK_VOLUME, mountPath: MEMORY_WORK_DIR };
   const etcd = spec.template.spec.containers.find(({ name }) => name === CONTAINER);
   // Data written to the tmpfs counts towards the writing container's memory limit, so the agent gets etcd's limit.
   const { agent, server } = builders(of, etcd?.resources ?? AGENT_RESOURCES);
-  const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK, work);
+  const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK_DIR, work);
   const to = `${DATA_MOUNT}/${incarnationName(member, token)}`;
   return {
     steps: [
       ...fetched.steps,
-      server('restore', restoring(of, MEMORY_WORK), [work]),
-      agent(PLACE_STEP, ['--work', MEMORY_WORK, '--to', to], [DATA, work]),
+      server('restore', buildRestoreCommand(of, MEMORY_WORK_DIR), [work]),
+      agent(PLACE_STEP, ['--work', MEMORY_WORK_DIR, '--to', to], [DATA, work]),
     ],
     volumes: [...fetched.volumes, { name: MEMORY_WORK_VOLUME, emptyDir: {} }],
   };
@@ -389,15 +399,18 @@ export type SeedReport = {
 const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 /** Parses the agent's report, or returns undefined if the message is not a valid report. */
-export const seedReport = (message: string): SeedReport | undefined => {
-  let said: unknown;
+export const parseSeedReport = (message: string): SeedReport | undefined => {
+  let parsed: unknown;
   try {
-    said = JSON.parse(message);
+    parsed = JSON.parse(message);
   } catch {
     return undefined;
   }
-  if (typeof said !== 'object' || said === null) return undefined;
-  const { revision, sha256, snapshotBytes, takenAt, keys, version, clusterID, hash } = said as Record<string, unknown>;
+  if (typeof parsed !== 'object' || parsed === null) return undefined;
+  const { revision, sha256, snapshotBytes, takenAt, keys, version, clusterID, hash } = parsed as Record<
+    string,
+    unknown
+  >;
   const opened =
     typeof keys === 'string' && /^\d{1,19}$/.test(keys)
       ? { keys: BigInt(keys), etcdVersion: textOf(version), clusterID: textOf(clusterID), hash: textOf(hash) }

@@ -14,12 +14,12 @@ export const SNAPSHOT_LABEL = `${GROUP}/snapshot`;
 export const SNAPSHOT_OF_LABEL = LABELS.snapshotOf;
 
 /** The agent's exit code for a permanent failure. */
-export const HOPELESS = 3;
+export const PERMANENT_FAILURE_EXIT_CODE = 3;
 
 /** A backstop for a hung Job. The agent has shorter timeouts of its own, for example for a stalled stream. */
-export const MAX_SECONDS = 4 * 3_600;
+export const JOB_DEADLINE_SECONDS = 4 * 3_600;
 
-export type AgentJobOf = {
+export type AgentJobOptions = {
   /** Name of the Job. */
   readonly name: string;
   readonly snapshot: { readonly namespace: string; readonly name: string; readonly uid: string };
@@ -28,11 +28,11 @@ export type AgentJobOf = {
   /** Value of the label app.kubernetes.io/name. */
   readonly appName: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  readonly triesAfterTheFirst: number;
+  readonly backoffLimit: number;
   /** The Job's `ttlSecondsAfterFinished`. */
-  readonly keptSeconds: number;
+  readonly ttlSeconds: number;
   /** The containers whose exit code can mark a failure as permanent. */
-  readonly judges: readonly string[];
+  readonly failFastContainers: readonly string[];
   /**
    * The ServiceAccount with which the Pod authenticates to the store. All containers share its identity, so none may
    * run an image from the EtcdCluster spec.
@@ -67,41 +67,41 @@ export const RESTRICTED_CONTAINER: Container['securityContext'] & object = {
   capabilities: { drop: ['ALL'] },
 };
 
-export const agentJob = (of: AgentJobOf): Job => {
+export const agentJob = (options: AgentJobOptions): Job => {
   const labels = {
-    'app.kubernetes.io/name': of.appName,
+    'app.kubernetes.io/name': options.appName,
     'app.kubernetes.io/managed-by': 'etcd-operator',
-    [SNAPSHOT_LABEL]: of.snapshot.name,
-    [SNAPSHOT_OF_LABEL]: of.cluster,
+    [SNAPSHOT_LABEL]: options.snapshot.name,
+    [SNAPSHOT_OF_LABEL]: options.cluster,
   };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
-      name: of.name,
-      namespace: of.snapshot.namespace,
+      name: options.name,
+      namespace: options.snapshot.namespace,
       labels,
-      ...(of.annotations === undefined ? {} : { annotations: { ...of.annotations } }),
+      ...(options.annotations === undefined ? {} : { annotations: { ...options.annotations } }),
       ownerReferences: [
         {
           apiVersion: API_VERSION,
           kind: 'EtcdSnapshot',
-          name: of.snapshot.name,
-          uid: of.snapshot.uid,
+          name: options.snapshot.name,
+          uid: options.snapshot.uid,
           controller: true,
           blockOwnerDeletion: false,
         },
       ],
     },
     spec: {
-      backoffLimit: of.triesAfterTheFirst,
-      activeDeadlineSeconds: MAX_SECONDS,
-      ttlSecondsAfterFinished: of.keptSeconds,
+      backoffLimit: options.backoffLimit,
+      activeDeadlineSeconds: JOB_DEADLINE_SECONDS,
+      ttlSecondsAfterFinished: options.ttlSeconds,
       podFailurePolicy: {
         rules: [
-          ...of.judges.map((containerName) => ({
+          ...options.failFastContainers.map((containerName) => ({
             action: 'FailJob',
-            onExitCodes: { containerName, operator: 'In', values: [HOPELESS] },
+            onExitCodes: { containerName, operator: 'In', values: [PERMANENT_FAILURE_EXIT_CODE] },
           })),
           // An eviction by a drain does not count as a failed attempt.
           { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
@@ -117,10 +117,10 @@ export const agentJob = (of: AgentJobOf): Job => {
           // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed even
           // with a ServiceAccount.
           automountServiceAccountToken: false,
-          ...present({ serviceAccountName: of.serviceAccountName }),
+          ...present({ serviceAccountName: options.serviceAccountName }),
           enableServiceLinks: false,
           securityContext: RESTRICTED_POD,
-          ...of.pod,
+          ...options.pod,
         },
       },
     },

@@ -6,26 +6,26 @@ import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { AGENT } from '../restore/seeding.ts';
+import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { type KnownSnapshot, knownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreAccess } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
-import { MAX_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
+import { JOB_DEADLINE_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
 
 /** The request for the agent, passed as JSON in its environment. It contains no secrets. */
-export type SendOrder = Pick<KnownSnapshot, 'location' | 'sha256'>;
-export const SEND_ORDER = 'ETCD_OPERATOR_SEND';
+export type SendRequest = Pick<KnownSnapshot, 'location' | 'sha256'>;
+export const SEND_REQUEST_ENV = 'ETCD_OPERATOR_SEND';
 
 /** The container and command that the plugin executes. */
-export const SENDING = { container: 'send', command: [...AGENT, 'send'] } as const;
+export const SEND_EXEC = { container: 'send', command: [...AGENT_COMMAND, 'send'] } as const;
 
-const container = (image: string, { location, sha256 }: SendOrder, store: StoreAccess): Container => ({
-  name: SENDING.container,
+const container = (image: string, { location, sha256 }: SendRequest, store: StoreAccess): Container => ({
+  name: SEND_EXEC.container,
   image,
   imagePullPolicy: 'IfNotPresent',
   // The main process only sleeps, because data written to its stdout would be stored on the node as the container log.
-  command: [AGENT[0], '--eval', 'setInterval(() => {}, 60_000)'],
-  env: [{ name: SEND_ORDER, value: JSON.stringify({ location, sha256 }) }, ...store.env],
+  command: [AGENT_COMMAND[0], '--eval', 'setInterval(() => {}, 60_000)'],
+  env: [{ name: SEND_REQUEST_ENV, value: JSON.stringify({ location, sha256 }) }, ...store.env],
   resources: { requests: { cpu: '50m', memory: '96Mi' }, limits: { memory: '512Mi' } },
   securityContext: RESTRICTED_CONTAINER,
   volumeMounts: [...store.mounts],
@@ -57,7 +57,7 @@ export const downloadPod = (
     },
     spec: {
       restartPolicy: 'Never',
-      activeDeadlineSeconds: MAX_SECONDS,
+      activeDeadlineSeconds: JOB_DEADLINE_SECONDS,
       terminationGracePeriodSeconds: 0,
       automountServiceAccountToken: false,
       enableServiceLinks: false,

@@ -10,32 +10,32 @@ type Space = NonNullable<NonNullable<EtcdSnapshotStatus['proof']>['space']>;
 type Prefix = Space['prefixes'][number];
 type Group = Prefix & { below: readonly Group[] };
 
-const SHOWN = 10;
+const MAX_SHOWN = 10;
 /** Subgroups kept per group, so that there are enough to show if one group holds nearly all bytes. */
-const KEPT = 20;
-const DEEPEST = 4;
+const MAX_SUBGROUPS = 20;
+const MAX_DEPTH = 4;
 /** The default number of path segments in a prefix. `/registry/pods/` has two. */
-const PARTS = 2;
-const NEARLY_ALL = 0.8;
+const DEFAULT_DEPTH = 2;
+const DOMINANT_SHARE = 0.8;
 /** The agent reports all prefixes in a termination message, which Kubernetes limits to 4096 bytes. */
 const MAX_LENGTH = 80;
 
 const emptyGroup = (prefix: string): Group => ({ prefix, sizeBytes: 0, keys: 0, writes: 0, below: [] });
 
-const largestOf = <T extends Prefix>(groups: readonly T[], most: number): readonly T[] =>
-  groups.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, most);
+const largestOf = <T extends Prefix>(groups: readonly T[], limit: number): readonly T[] =>
+  groups.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, limit);
 
 /**
  * Only this many bytes of a key are searched for prefixes. A key can exceed a megabyte, and many prefixes of that size
  * would exhaust the agent's memory and fail the restore test.
  */
-const SEARCHED = 1_000;
+const MAX_SEARCHED_BYTES = 1_000;
 
 /** Returns `/registry/` and `/registry/pods/` for `/registry/pods/shop`. A leading slash is not a separator. */
 const prefixesOf = (key: string): string[] => {
   const prefixes: string[] = [];
   let slash = key.indexOf('/', 1);
-  while (slash > 0 && prefixes.length < DEEPEST) {
+  while (slash > 0 && prefixes.length < MAX_DEPTH) {
     prefixes.push(key.slice(0, slash + 1));
     slash = key.indexOf('/', slash + 1);
   }
@@ -43,7 +43,7 @@ const prefixesOf = (key: string): string[] => {
 };
 
 /** The group's keys that belong to none of its subgroups. */
-const restOf = ({ below, ...rest }: Group): Prefix => {
+const remainder = ({ below, ...rest }: Group): Prefix => {
   for (const { sizeBytes, keys, writes } of below) {
     rest.sizeBytes -= sizeBytes;
     rest.keys -= keys;
@@ -52,10 +52,10 @@ const restOf = ({ below, ...rest }: Group): Prefix => {
   return rest;
 };
 
-const divided = (group: Group, parts: number, sizeBytes: number): readonly Prefix[] => {
-  const { below, ...whole } = group;
-  const isWhole = below.length === 0 || (parts >= PARTS && group.sizeBytes < NEARLY_ALL * sizeBytes);
-  const found = isWhole ? [whole] : [restOf(group), ...below.flatMap((one) => divided(one, parts + 1, sizeBytes))];
+const splitGroup = (group: Group, depth: number, sizeBytes: number): readonly Prefix[] => {
+  const { below, ...total } = group;
+  const isLeaf = below.length === 0 || (depth >= DEFAULT_DEPTH && group.sizeBytes < DOMINANT_SHARE * sizeBytes);
+  const found = isLeaf ? [total] : [remainder(group), ...below.flatMap((one) => splitGroup(one, depth + 1, sizeBytes))];
   return found.filter(({ keys }) => keys > 0);
 };
 
@@ -75,12 +75,12 @@ export const createKeyPrefixes = (): KeyPrefixes => {
     const above = open.at(-1) ?? all;
     if (closed === undefined) return;
     above.below = [...above.below, closed];
-    if (above.below.length > 2 * KEPT) above.below = largestOf(above.below, KEPT);
+    if (above.below.length > 2 * MAX_SUBGROUPS) above.below = largestOf(above.below, MAX_SUBGROUPS);
   };
   return {
     add: ({ key, sizeBytes, version }) => {
       // Latin-1 maps each byte to one character, which preserves the order of keys that are not valid UTF-8.
-      const prefixes = prefixesOf(Buffer.from(key.subarray(0, SEARCHED)).toString('latin1'));
+      const prefixes = prefixesOf(Buffer.from(key.subarray(0, MAX_SEARCHED_BYTES)).toString('latin1'));
       while (open.length > 0 && open.at(-1)?.prefix !== prefixes[open.length - 1]) closeLast();
       open.push(...prefixes.slice(open.length).map(emptyGroup));
       for (const group of [all, ...open]) {
@@ -91,7 +91,7 @@ export const createKeyPrefixes = (): KeyPrefixes => {
     },
     largest: () => {
       while (open.length > 0) closeLast();
-      const prefixes = largestOf(divided(all, 0, all.sizeBytes), SHOWN).map(({ prefix, ...rest }) => ({
+      const prefixes = largestOf(splitGroup(all, 0, all.sizeBytes), MAX_SHOWN).map(({ prefix, ...rest }) => ({
         prefix: plainText(Buffer.from(prefix, 'latin1').toString(), MAX_LENGTH),
         ...rest,
       }));

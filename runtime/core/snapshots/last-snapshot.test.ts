@@ -32,7 +32,7 @@ const refused = snapshot('Failed', 'StoreAccessDenied', 'the store returned 403'
 const copying = snapshot('Started', 'SnapshotRunning', 'the snapshot is being taken');
 
 const stepOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).step.do;
-const toldOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).event;
+const eventOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).event;
 
 describe('a running cluster', () => {
   const running = { deletion: undefined, held: false } as const;
@@ -64,7 +64,7 @@ describe('a deleted cluster', () => {
     assert.equal(stepOf({ snapshot: { createdAt: BEGUN, status: {} } }), 'Wait');
     assert.equal(stepOf({ snapshot: copying }), 'Wait');
     assert.equal(stepOf({ snapshot: stored }), 'Release');
-    assert.equal(toldOf({ snapshot: stored })?.reason, 'LastSnapshotTaken');
+    assert.equal(eventOf({ snapshot: stored })?.reason, 'LastSnapshotTaken');
   });
 
   test('does not start another snapshot once the finalizer is removed', () => {
@@ -91,11 +91,11 @@ describe('a deleted cluster', () => {
       members: 'unformed',
     } as const;
     assert.equal(stepOf(foreground), 'Release');
-    assert.match(toldOf(foreground)?.message ?? '', /deleted in the foreground/);
+    assert.match(eventOf(foreground)?.message ?? '', /deleted in the foreground/);
     assert.equal(stepOf({ destination: undefined }), 'Release');
-    assert.match(toldOf({ destination: undefined })?.message ?? '', /has no EtcdSnapshotSchedule/);
+    assert.match(eventOf({ destination: undefined })?.message ?? '', /has no EtcdSnapshotSchedule/);
     assert.equal(stepOf({ members: 'paused' }), 'Release');
-    assert.match(toldOf({ members: 'paused' })?.message ?? '', /replicas is 0/);
+    assert.match(eventOf({ members: 'paused' })?.message ?? '', /replicas is 0/);
   });
 
   test('waits ten minutes after a store error, so that the user can fix it', () => {
@@ -108,7 +108,7 @@ describe('a deleted cluster', () => {
     );
     const late = { snapshot: refused, now: BEGUN + 10 * MINUTE };
     assert.equal(stepOf(late), 'Release');
-    assert.match(toldOf(late)?.message ?? '', /the store returned 403/);
+    assert.match(eventOf(late)?.message ?? '', /the store returned 403/);
   });
 
   test('waits ten minutes for quorum, and an hour for a running snapshot', () => {

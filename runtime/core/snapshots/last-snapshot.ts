@@ -4,10 +4,10 @@
  * accepts no new finalizers after deletion.
  */
 
-import { ageMs } from '../../../api/age.ts';
+import { parseAgeMs } from '../../../api/age.ts';
 import type { EtcdMemberStorage } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
+import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
 
@@ -50,18 +50,18 @@ export type LastSnapshotDecision = {
 };
 
 /** How long to wait for quorum or for the user to fix the store. Without a limit, a deletion could hang forever. */
-const PATIENCE_MS = 600_000;
+const PENDING_TIMEOUT_MS = 600_000;
 /** The corresponding limit while the snapshot is running. */
 const MAX_COPY_MS = 3_600_000;
 
 /** Whether the data of a member is lost when its EtcdCluster is deleted. */
 export const losesData = ({ medium, retention, retainFor }: EtcdMemberStorage): boolean =>
-  medium === 'Memory' || (retention !== 'Retain' && (ageMs(retainFor) ?? 0) === 0);
+  medium === 'Memory' || (retention !== 'Retain' && (parseAgeMs(retainFor) ?? 0) === 0);
 
 export const lastSnapshotName = (cluster: string, uid: string): string =>
-  nameEnding(cluster, `-last-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
+  withNameSuffix(cluster, `-last-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
-const without = (why: string): LastSnapshotDecision => ({
+const releaseWithoutSnapshot = (why: string): LastSnapshotDecision => ({
   step: { do: 'Release' },
   event: {
     type: 'Warning',
@@ -70,12 +70,13 @@ const without = (why: string): LastSnapshotDecision => ({
   },
 });
 
-const whileHeld = (observed: LastSnapshotObserved): LastSnapshotDecision => {
+const planWhileDeleting = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const { now, cluster, destination, snapshot } = observed;
   const name = lastSnapshotName(cluster, observed.uid);
   const skip = `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
   if (snapshot === undefined) {
-    if (destination === undefined) return without('the EtcdCluster has no EtcdSnapshotSchedule to take the store from');
+    if (destination === undefined)
+      return releaseWithoutSnapshot('the EtcdCluster has no EtcdSnapshotSchedule to take the store from');
     const message = `the data is deleted with this EtcdCluster, so its members keep running until EtcdSnapshot ${name} is stored. ${skip}`;
     return {
       step: { do: 'Begin', name, destination },
@@ -88,8 +89,8 @@ const whileHeld = (observed: LastSnapshotObserved): LastSnapshotDecision => {
     const message = `EtcdSnapshot ${name} contains the data of the deleted EtcdCluster; ${ready?.message}`;
     return { step: { do: 'Release' }, event: { type: 'Normal', reason: 'LastSnapshotTaken', message } };
   }
-  const end = snapshot.createdAt + (ready?.reason === 'SnapshotRunning' ? MAX_COPY_MS : PATIENCE_MS);
-  if (now >= end) return without(ready?.message ?? `EtcdSnapshot ${name} did not start`);
+  const end = snapshot.createdAt + (ready?.reason === 'SnapshotRunning' ? MAX_COPY_MS : PENDING_TIMEOUT_MS);
+  if (now >= end) return releaseWithoutSnapshot(ready?.message ?? `EtcdSnapshot ${name} did not start`);
   const step = { do: 'Wait', recheckMs: end - now } as const;
   if (phase !== 'Failed') return { step };
   const message =
@@ -109,9 +110,11 @@ export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDe
   if (observed.declined || deletion === 'orphan' || observed.namespaceTerminating) return { step: { do: 'Release' } };
   // The cluster's other objects may already be gone, so this must not depend on them.
   if (deletion === 'foreground' && observed.losesData !== false) {
-    return without('the EtcdCluster was deleted in the foreground, so Kubernetes terminates the members immediately');
+    return releaseWithoutSnapshot(
+      'the EtcdCluster was deleted in the foreground, so Kubernetes terminates the members immediately',
+    );
   }
   if (!hasData) return { step: { do: 'Release' } };
-  if (members === 'paused') return without('replicas is 0, so no member is running');
-  return whileHeld(observed);
+  if (members === 'paused') return releaseWithoutSnapshot('replicas is 0, so no member is running');
+  return planWhileDeleting(observed);
 };

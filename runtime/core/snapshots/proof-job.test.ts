@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS, memberSelector } from '../../../api/names.ts';
 import { DEFAULT_INSTALLATION } from '../store/installation.ts';
-import { etcdImage, type ProofJobOf, proofJob, proofJobName, proofVolumeGiB } from './proof-job.ts';
+import { etcdImage, type ProofJobOptions, proofJob, proofJobName, proofVolumeGiB } from './proof-job.ts';
 
-const of: ProofJobOf = {
+const options: ProofJobOptions = {
   namespace: 'shop',
   name: 'nightly-1',
   uid: 'u1',
@@ -25,7 +25,7 @@ const of: ProofJobOf = {
   agentImage: 'agent:1',
   installation: DEFAULT_INSTALLATION,
 };
-const podOf = (change: Partial<ProofJobOf> = {}) => proofJob({ ...of, ...change }).spec?.template;
+const podOf = (change: Partial<ProofJobOptions> = {}) => proofJob({ ...options, ...change }).spec?.template;
 
 describe('the restore test Job', () => {
   test('has a Pod that no Service of the cluster selects and that meets the restricted Pod Security Standard', () => {
@@ -77,15 +77,15 @@ describe('the restore test Job', () => {
 
   test('starts an etcd that only its own Pod can reach, and keeps all revisions', () => {
     const pod = podOf()?.spec;
-    const words = (pod?.initContainers ?? []).flatMap(({ command }) => command ?? []);
-    for (const word of words.filter((one) => one.startsWith('--listen'))) assert.match(word, /=http:\/\/127\.0\.0\.1:/);
-    assert.ok(!words.some((word) => word.startsWith('--bump-revision')));
+    const args = (pod?.initContainers ?? []).flatMap(({ command }) => command ?? []);
+    for (const arg of args.filter((one) => one.startsWith('--listen'))) assert.match(arg, /=http:\/\/127\.0\.0\.1:/);
+    assert.ok(!args.some((arg) => arg.startsWith('--bump-revision')));
   });
 
   test('uses an ephemeral volume with space for two copies of the snapshot', () => {
     const [volume] = podOf({ sizeBytes: 3n << 30n })?.spec?.volumes ?? [];
-    const etcdCluster = volume?.ephemeral?.volumeClaimTemplate?.spec;
-    assert.deepEqual([etcdCluster?.resources?.requests?.storage, etcdCluster?.storageClassName], ['7Gi', 'fast']);
+    const pvc = volume?.ephemeral?.volumeClaimTemplate?.spec;
+    assert.deepEqual([pvc?.resources?.requests?.storage, pvc?.storageClassName], ['7Gi', 'fast']);
     const [memory] = podOf({ placement: { inMemory: true } })?.spec?.volumes ?? [];
     assert.deepEqual(memory?.emptyDir, { sizeLimit: '1Gi' });
     assert.equal(proofVolumeGiB(384n << 20n), 1n);
@@ -93,7 +93,7 @@ describe('the restore test Job', () => {
   });
 
   test("runs the etcd version that took the snapshot, from the members' image repository", () => {
-    assert.equal(etcdImage(of.placement, '3.5.35'), 'registry.example.org/etcd:v3.5.35');
+    assert.equal(etcdImage(options.placement, '3.5.35'), 'registry.example.org/etcd:v3.5.35');
     assert.equal(etcdImage({ inMemory: false }, '3.5.35'), 'quay.io/coreos/etcd:v3.5.35');
     const pinned = 'registry.example.org/etcd@sha256:abc';
     assert.equal(etcdImage({ inMemory: false, image: pinned, imageVersion: '3.6.17' }, '3.5.35'), pinned);

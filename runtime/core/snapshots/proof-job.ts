@@ -9,14 +9,14 @@ import type { Container, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
-import { AGENT } from '../restore/seeding.ts';
+import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
 
 /** The request for the agent, passed as JSON in its environment. It contains no secrets. */
-export type ProofOrder = {
+export type ProofRequest = {
   /** The location of the stored snapshot, with its exact key. */
   readonly source: StoreLocation;
   readonly snapshotUID: string;
@@ -27,7 +27,7 @@ export type ProofOrder = {
   readonly sha256: string;
 };
 
-export const PROOF_ORDER = 'ETCD_OPERATOR_PROOF';
+export const PROOF_REQUEST_ENV = 'ETCD_OPERATOR_PROOF';
 
 /** Container names, which the controller uses to find the failed step in the Pod status. */
 export const FETCH = 'fetch';
@@ -37,15 +37,15 @@ export const COMPARE = 'compare';
 
 const VOLUME = 'proof';
 const MOUNT = '/proof';
-const WORK = `${MOUNT}/work`;
-const RESTORED = { name: 'proof', dataDirectory: `${WORK}/restored` };
+const WORK_DIR = `${MOUNT}/work`;
+const RESTORED = { name: 'proof', dataDirectory: `${WORK_DIR}/restored` };
 const CLUSTER_TOKEN = '--initial-cluster-token=proof';
 /** The file with the key that signs the agent's root token. See {@link proofJob}. */
 export const TOKEN_KEY = 'token.key';
-const SERVING = privateEtcdCommand(
+const ETCD_COMMAND = privateEtcdCommand(
   RESTORED,
   CLUSTER_TOKEN,
-  `--auth-token=jwt,priv-key=${WORK}/${TOKEN_KEY},sign-method=HS256`,
+  `--auth-token=jwt,priv-key=${WORK_DIR}/${TOKEN_KEY},sign-method=HS256`,
   // Disable the quota, because a database above it would look like a bad snapshot.
   '--quota-backend-bytes=-1',
   // Skip fsync for speed, because the data is discarded afterwards.
@@ -53,21 +53,21 @@ const SERVING = privateEtcdCommand(
   '--log-level=warn',
 );
 
-const TRIES_AFTER_THE_FIRST = 2;
+const BACKOFF_LIMIT = 2;
 /** The Job's TTL. The controller normally deletes the Job earlier, as soon as it has recorded the result. */
-const KEPT_SECONDS = 3_600;
+const TTL_SECONDS = 3_600;
 
 const GIB = 1n << 30n;
 /**
  * Space for what etcd adds to the two copies: its preallocated write-ahead log and the pages of the first few writes.
  */
-const SPARE = 256n << 20n;
+const OVERHEAD_BYTES = 256n << 20n;
 
 /**
  * The volume size for the snapshot, the restored data and the write-ahead log, rounded up because some storage
  * allocates only whole GiB.
  */
-export const proofVolumeGiB = (snapshotBytes: bigint): bigint => (2n * snapshotBytes + SPARE + GIB - 1n) / GIB;
+export const proofVolumeGiB = (snapshotBytes: bigint): bigint => (2n * snapshotBytes + OVERHEAD_BYTES + GIB - 1n) / GIB;
 
 /** The Job's name, which is valid for snapshot names of up to 58 characters. */
 export const proofJobName = (snapshot: string): string => `${snapshot}-test`;
@@ -83,7 +83,7 @@ export type ProofPlacement = Pick<PodSpec, 'nodeSelector' | 'tolerations' | 'ima
   readonly memoryLimit?: string | undefined;
 };
 
-export type ProofJobOf = {
+export type ProofJobOptions = {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
@@ -107,7 +107,7 @@ export const etcdImage = ({ image, imageVersion }: ProofPlacement, version: stri
   return image.endsWith(tag) ? `${image.slice(0, -tag.length)}:v${version}` : image;
 };
 
-const volume = ({ placement, sizeBytes }: ProofJobOf): Volume => {
+const volume = ({ placement, sizeBytes }: ProofJobOptions): Volume => {
   const size = `${proofVolumeGiB(sizeBytes)}Gi`;
   if (placement.inMemory) return { name: VOLUME, emptyDir: { sizeLimit: size } };
   return {
@@ -128,15 +128,15 @@ const volume = ({ placement, sizeBytes }: ProofJobOf): Volume => {
  * The snapshot may require passwords that the controller no longer has. The first step therefore generates a random
  * key, the temporary etcd accepts JWTs signed with it, and the agent signs one for root.
  */
-export const proofJob = (of: ProofJobOf): Job => {
-  const store = storeAccess(of.source, true, of.installation);
-  const order: ProofOrder = { source: of.source, snapshotUID: of.uid, sha256: of.sha256 };
+export const proofJob = (options: ProofJobOptions): Job => {
+  const store = storeAccess(options.source, true, options.installation);
+  const request: ProofRequest = { source: options.source, snapshotUID: options.uid, sha256: options.sha256 };
   const work = { name: VOLUME, mountPath: MOUNT };
   const agent = (name: string, step: string): Container => ({
     name,
-    image: of.agentImage,
+    image: options.agentImage,
     imagePullPolicy: 'IfNotPresent',
-    command: [...AGENT, step, '--work', WORK],
+    command: [...AGENT_COMMAND, step, '--work', WORK_DIR],
     resources: { requests: { cpu: '50m', memory: '96Mi' }, limits: { memory: '512Mi' } },
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: RESTRICTED_CONTAINER,
@@ -144,9 +144,9 @@ export const proofJob = (of: ProofJobOf): Job => {
   });
   const image =
     store.serviceAccountName === undefined
-      ? etcdImage(of.placement, of.etcdVersion)
-      : trustedEtcdImage(of.installation, of.etcdVersion);
-  const { memoryLimit } = of.placement;
+      ? etcdImage(options.placement, options.etcdVersion)
+      : trustedEtcdImage(options.installation, options.etcdVersion);
+  const { memoryLimit } = options.placement;
   const etcd = (name: string, command: readonly string[]): Container => ({
     name,
     image,
@@ -161,17 +161,17 @@ export const proofJob = (of: ProofJobOf): Job => {
     volumeMounts: [work],
   });
   const fetch = agent(FETCH, 'proof-fetch');
-  const { nodeSelector, tolerations, imagePullSecrets } = of.placement;
+  const { nodeSelector, tolerations, imagePullSecrets } = options.placement;
   return agentJob({
-    name: proofJobName(of.name),
-    snapshot: of,
-    cluster: of.cluster,
+    name: proofJobName(options.name),
+    snapshot: options,
+    cluster: options.cluster,
     // No Service of the cluster may select this Pod.
     appName: 'etcd-proof',
-    annotations: { [ANNOTATIONS.prove]: of.request },
-    triesAfterTheFirst: TRIES_AFTER_THE_FIRST,
-    keptSeconds: KEPT_SECONDS,
-    judges: [FETCH, COMPARE],
+    annotations: { [ANNOTATIONS.prove]: options.request },
+    backoffLimit: BACKOFF_LIMIT,
+    ttlSeconds: TTL_SECONDS,
+    failFastContainers: [FETCH, COMPARE],
     serviceAccountName: store.serviceAccountName,
     pod: {
       terminationGracePeriodSeconds: 10,
@@ -179,20 +179,20 @@ export const proofJob = (of: ProofJobOf): Job => {
       initContainers: [
         {
           ...fetch,
-          env: [{ name: PROOF_ORDER, value: JSON.stringify(order) }, ...store.env],
+          env: [{ name: PROOF_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
           volumeMounts: [work, ...store.mounts],
         },
         // Keep the original revisions, because the hash in the manifest depends on them.
-        etcd(RESTORE, restoreCommand({ ...RESTORED, snapshot: `${WORK}/snapshot.db` }, CLUSTER_TOKEN)),
-        { ...etcd(SERVE, SERVING), restartPolicy: 'Always' },
+        etcd(RESTORE, restoreCommand({ ...RESTORED, snapshot: `${WORK_DIR}/snapshot.db` }, CLUSTER_TOKEN)),
+        { ...etcd(SERVE, ETCD_COMMAND), restartPolicy: 'Always' },
       ],
       containers: [
         {
           ...agent(COMPARE, 'proof-compare'),
-          command: [...AGENT, 'proof-compare', '--work', WORK, '--endpoint', PRIVATE_CLIENT],
+          command: [...AGENT_COMMAND, 'proof-compare', '--work', WORK_DIR, '--endpoint', PRIVATE_CLIENT],
         },
       ],
-      volumes: [volume(of), ...store.volumes],
+      volumes: [volume(options), ...store.volumes],
     },
   });
 };

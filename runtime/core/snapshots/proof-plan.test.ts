@@ -27,7 +27,7 @@ const job = (change: Partial<ObservedProofJob> = {}): ObservedProofJob => ({
   message: undefined,
   report: unknown('its Pod is gone'),
   waiting: undefined,
-  ended: undefined,
+  crashOutput: undefined,
   ...change,
 });
 const observation = (change: Partial<ProofObserved> = {}): ProofObserved => ({
@@ -107,12 +107,12 @@ describe('the restore test of an EtcdSnapshot', () => {
       ['NoRoom', 'Blocked', 'ProofBlocked', 'Unknown'],
       ['TypeError', 'Blocked', 'ProofBlocked', 'Unknown'],
     ];
-    for (const [said, result, reason, status] of cases) {
-      const decision = planProof(observation({ job: failing(said) }));
+    for (const [agentReason, result, reason, status] of cases) {
+      const decision = planProof(observation({ job: failing(agentReason) }));
       assert.deepEqual(
         [decision.status?.proof?.result, decision.status?.proof?.reason, proven(decision.status)?.status],
         [result, reason, status],
-        said,
+        agentReason,
       );
     }
     const lost = planProof(observation({ job: job({ state: 'failed', message: 'DeadlineExceeded' }) }));
@@ -133,7 +133,9 @@ describe('the restore test of an EtcdSnapshot', () => {
   });
 
   test('fails as soon as etcd crash-loops on the data', () => {
-    const { status } = planProof(observation({ job: job({ ended: 'exit code 2: panic: page 7 already freed' }) }));
+    const { status } = planProof(
+      observation({ job: job({ crashOutput: 'exit code 2: panic: page 7 already freed' }) }),
+    );
     assert.deepEqual([status?.proof?.result, status?.proof?.reason], ['Failed', 'SnapshotUnrestorable']);
     assert.match(status?.proof?.message ?? '', /page 7 already freed/);
   });
@@ -172,9 +174,9 @@ describe('the restore test of an EtcdSnapshot', () => {
   test('reverts to the condition of the last test, if any, when the annotation is removed', () => {
     const running = planProof(observation({ job: job() })).status ?? {};
     assert.equal(planProof(observation({ status: running, request: undefined, job: job() })).step.do, 'DeleteJob');
-    const called = planProof(observation({ status: running, request: undefined })).status;
+    const cancelled = planProof(observation({ status: running, request: undefined })).status;
     assert.deepEqual(
-      called?.conditions?.map(({ type }) => type),
+      cancelled?.conditions?.map(({ type }) => type),
       ['Ready'],
     );
     const before = planProof(observation({ job: failing('Different') })).status ?? {};

@@ -8,7 +8,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type ConditionValue, conditions } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 
@@ -43,7 +43,7 @@ export type ObservedProofJob = {
   readonly report: Fact<ProofReport>;
   readonly waiting: string | undefined;
   /** The last output of the etcd that runs on the restored data. Undefined until it has exited more than once. */
-  readonly ended: string | undefined;
+  readonly crashOutput: string | undefined;
 };
 
 export type ProofObserved = {
@@ -76,7 +76,7 @@ export type ProofDecision = { readonly step: ProofStep; readonly status: EtcdSna
 const RECHECK_MS = 3_000;
 const BUSY_MS = 5_000;
 /** How long a Pod may wait for its volume and image before the condition reports the cause. */
-const STARTS_WITHIN_MS = 20_000;
+const STARTUP_GRACE_MS = 20_000;
 const PROVEN = 'Proven';
 
 type Verdict = { readonly result: ProofResult; readonly reason: Reason };
@@ -98,34 +98,36 @@ const verdicts: Record<string, Verdict> = {
   Refused: { result: 'Blocked', reason: 'StoreRefused' },
 };
 /** An unknown error does not count against the snapshot and only blocks the test. */
-const verdictOn = (reason: string): Verdict => verdicts[reason] ?? { result: 'Blocked', reason: 'ProofBlocked' };
+const verdictFor = (reason: string): Verdict => verdicts[reason] ?? { result: 'Blocked', reason: 'ProofBlocked' };
 
 const withProven = (
   observed: ProofObserved,
-  said: ConditionValue | undefined,
+  condition: ConditionValue | undefined,
   change: Partial<EtcdSnapshotStatus> = {},
 ): EtcdSnapshotStatus | undefined => {
   const before = observed.status.conditions ?? [];
   const others = before.filter(({ type }) => type !== PROVEN);
-  if (others.length === before.length && said === undefined) return undefined;
+  if (others.length === before.length && condition === undefined) return undefined;
   const next: EtcdSnapshotStatus = {
     ...observed.status,
     ...change,
     conditions: [
       ...others,
-      ...(said === undefined ? [] : conditions(before, observed.now, observed.generation, { [PROVEN]: said })),
+      ...(condition === undefined
+        ? []
+        : buildConditions(before, observed.now, observed.generation, { [PROVEN]: condition })),
     ],
   };
   return equalJson(next, observed.status) ? undefined : next;
 };
 
-const saidOf = (proof: Proof): ConditionValue => ({
+const provenCondition = (proof: Proof): ConditionValue => ({
   status: proof.result === 'Passed' ? 'True' : proof.result === 'Failed' ? 'False' : 'Unknown',
   reason: proof.reason as Reason,
   message: proof.message ?? '',
 });
 
-const concluded = (observed: ProofObserved, job: ObservedProofJob, report: ProofReport): ProofDecision => {
+const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: ProofReport): ProofDecision => {
   const base = {
     request: job.request,
     startTime: new Date(job.createdAt).toISOString(),
@@ -142,22 +144,22 @@ const concluded = (observed: ProofObserved, job: ObservedProofJob, report: Proof
         ...present({ keys: report.keys, hash: report.hash, space: report.space }),
         compared: [...report.compared],
       }
-    : { ...base, ...verdictOn(report.reason), message: report.message.slice(0, 1_000) };
+    : { ...base, ...verdictFor(report.reason), message: report.message.slice(0, 1_000) };
   // Record the result before deleting the Job, which holds the only copy of it.
-  return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(observed, saidOf(proof), { proof }) };
+  return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(observed, provenCondition(proof), { proof }) };
 };
 
-const underway = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
+const reportRunning = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
   const retried =
     job.report.known && !job.report.value.done ? `; the previous attempt failed: ${job.report.value.message}` : '';
-  const said: ConditionValue =
-    job.waiting === undefined || observed.now - job.createdAt < STARTS_WITHIN_MS
+  const condition: ConditionValue =
+    job.waiting === undefined || observed.now - job.createdAt < STARTUP_GRACE_MS
       ? { status: 'Unknown', reason: 'ProofRunning', message: `the restore test is running${retried}` }
       : { status: 'Unknown', reason: 'ProofWaiting', message: job.waiting };
-  return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(observed, said) };
+  return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(observed, condition) };
 };
 
-const waits = (observed: ProofObserved, reason: Reason, message: string): ProofDecision => ({
+const reportWaiting = (observed: ProofObserved, reason: Reason, message: string): ProofDecision => ({
   step: { do: 'Wait', recheckMs: BUSY_MS },
   status: withProven(observed, { status: 'Unknown', reason, message }),
 });
@@ -165,32 +167,32 @@ const waits = (observed: ProofObserved, reason: Reason, message: string): ProofD
 export const planProof = (observed: ProofObserved): ProofDecision => {
   const { status, job, request } = observed;
   if (observed.deleting || status.phase !== 'Complete') return { step: { do: 'Nothing' }, status: undefined };
-  const answered = request === undefined || status.proof?.request === request;
+  const isDone = request === undefined || status.proof?.request === request;
 
   if (job !== undefined) {
     if (job.deleting) return { step: { do: 'Wait', recheckMs: 1_000 }, status: undefined };
     // The result has been recorded, or the annotation has changed.
-    if (answered || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
+    if (isDone || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
     if (job.state === 'running') {
-      return job.ended === undefined
-        ? underway(observed, job)
-        : concluded(observed, job, {
+      return job.crashOutput === undefined
+        ? reportRunning(observed, job)
+        : recordResult(observed, job, {
             done: false,
             reason: 'Unrestorable',
-            message: `etcd crashes on the restored data: ${job.ended}`,
+            message: `etcd crashes on the restored data: ${job.crashOutput}`,
           });
     }
     if (job.report.known) {
       const report = job.report.value;
       // Missing data is not a failure if retention has deleted it.
-      const missing = !report.done && verdictOn(report.reason).reason === 'SnapshotMissing';
+      const missing = !report.done && verdictFor(report.reason).reason === 'SnapshotMissing';
       if (missing && observed.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
       if (missing && observed.retention === 'may run')
         return { step: { do: 'Wait', recheckMs: BUSY_MS }, status: undefined };
-      return concluded(observed, job, report);
+      return recordResult(observed, job, report);
     }
     return job.state === 'failed'
-      ? concluded(observed, job, {
+      ? recordResult(observed, job, {
           done: false,
           reason: 'Unknown',
           message: `${job.message ?? 'the restore test Job failed'}; ${job.report.why}`,
@@ -198,17 +200,18 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
       : // The Job succeeded, but its result was lost with its Pod, so a new Job repeats the test.
         { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
   }
-  if (answered) {
+  if (isDone) {
     // If the annotation is removed during a test, revert to the previous result so that the condition does not stay at
     // ProofRunning forever.
     return {
       step: { do: 'Nothing' },
-      status: withProven(observed, status.proof === undefined ? undefined : saidOf(status.proof)),
+      status: withProven(observed, status.proof === undefined ? undefined : provenCondition(status.proof)),
     };
   }
-  if (observed.agentImage === undefined) return waits(observed, agentImageUnknown.reason, agentImageUnknown.message);
+  if (observed.agentImage === undefined)
+    return reportWaiting(observed, agentImageUnknown.reason, agentImageUnknown.message);
   // Run one test at a time per cluster, because each needs as much disk and memory as a member.
   if (observed.busyWith !== undefined)
-    return waits(observed, 'ProofWaiting', `the restore test of ${observed.busyWith} has to finish first`);
+    return reportWaiting(observed, 'ProofWaiting', `the restore test of ${observed.busyWith} has to finish first`);
   return { step: { do: 'CreateJob', request }, status: undefined };
 };

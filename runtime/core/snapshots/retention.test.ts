@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fc } from '../../../test/property.ts';
-import { type RetentionRules, retained, type StoredSnapshot } from './retention.ts';
+import { type RetentionRules, type StoredSnapshot, selectRetained } from './retention.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -14,12 +14,12 @@ const one = (ageHours: number, change: Partial<StoredSnapshot> = {}): StoredSnap
   ...of,
   takenAt: now - ageHours * HOUR,
   sizeBytes: 100n,
-  whole: true,
+  complete: true,
   ...change,
 });
 const ages = (list: readonly StoredSnapshot[]): number[] => list.map(({ takenAt }) => (now - takenAt) / HOUR);
 const kept = (stored: readonly StoredSnapshot[], rules: RetentionRules): number[] =>
-  ages(retained(stored, of, rules, now).keep).toSorted((a, b) => a - b);
+  ages(selectRetained(stored, of, rules, now).keep).toSorted((a, b) => a - b);
 
 describe('retention', () => {
   const hourly = Array.from({ length: 24 * 30 }, (_, hour) => one(hour));
@@ -46,7 +46,12 @@ describe('retention', () => {
     ['keeps the newest however old it is', [one(900)], { maxAgeMs: HOUR }, [900]],
     ['keeps the newest however large it is', [one(1, { sizeBytes: 10n ** 12n })], { maxTotalBytes: 1n }, [1]],
     ['keeps the newest even with keepLast: 0', [one(1), one(2)], { keepLast: 0 }, [1]],
-    ['does not count a snapshot whose database is missing', [one(0, { whole: false }), one(1)], { keepLast: 1 }, [1]],
+    [
+      'does not count a snapshot whose database is missing',
+      [one(0, { complete: false }), one(1)],
+      { keepLast: 1 },
+      [1],
+    ],
     ['does not expire snapshots because the clock was set back', [one(-48), one(-30)], { maxAgeMs: HOUR }, [-48, -30]],
   ];
   for (const [what, stored, rules, expected] of table) {
@@ -56,9 +61,9 @@ describe('retention', () => {
   }
 
   test('deletes a manifest without its database, but nothing while no snapshot is complete', () => {
-    const broken = one(5, { whole: false });
-    assert.deepEqual(ages(retained([broken, one(1)], of, { keepLast: 9 }, now).remove), [5]);
-    assert.deepEqual(retained([broken], of, { keepLast: 9 }, now), { keep: [], remove: [] });
+    const broken = one(5, { complete: false });
+    assert.deepEqual(ages(selectRetained([broken, one(1)], of, { keepLast: 9 }, now).remove), [5]);
+    assert.deepEqual(selectRetained([broken], of, { keepLast: 9 }, now), { keep: [], remove: [] });
   });
 
   const snapshots = fc.array(
@@ -68,7 +73,7 @@ describe('retention', () => {
       schedule: fc.constantFrom('nightly', 'nightly', 'nightly', 'other', undefined),
       takenAt: fc.integer({ min: now - 90 * DAY, max: now + 2 * DAY }),
       sizeBytes: fc.bigInt({ min: 1n, max: 1_000n }),
-      whole: fc.boolean(),
+      complete: fc.boolean(),
     }),
     { maxLength: 40 },
   );
@@ -85,7 +90,7 @@ describe('retention', () => {
   test('never deletes manual snapshots or those of another schedule or cluster', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
-        for (const { schedule, clusterUID } of retained(stored, of, by, now).remove) {
+        for (const { schedule, clusterUID } of selectRetained(stored, of, by, now).remove) {
           assert.deepEqual([schedule, clusterUID], ['nightly', 'c1']);
         }
       }),
@@ -95,8 +100,8 @@ describe('retention', () => {
   test('never deletes the newest complete snapshot, nor anything while there is none', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
-        const own = stored.filter((s) => s.schedule === of.schedule && s.clusterUID === of.clusterUID && s.whole);
-        const { remove, keep } = retained(stored, of, by, now);
+        const own = stored.filter((s) => s.schedule === of.schedule && s.clusterUID === of.clusterUID && s.complete);
+        const { remove, keep } = selectRetained(stored, of, by, now);
         if (own.length === 0) return assert.deepEqual(remove, []);
         const newest = Math.max(...own.map(({ takenAt }) => takenAt));
         assert.ok(keep.some(({ takenAt }) => takenAt === newest));
@@ -107,17 +112,19 @@ describe('retention', () => {
   test('is independent of input order and idempotent', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
-        const { keep, remove } = retained(stored, of, by, now);
-        assert.deepEqual(retained(stored.toReversed(), of, by, now), { keep, remove });
+        const { keep, remove } = selectRetained(stored, of, by, now);
+        assert.deepEqual(selectRetained(stored.toReversed(), of, by, now), { keep, remove });
         const left = stored.filter((s) => !remove.includes(s));
-        assert.deepEqual(retained(left, of, by, now).remove, []);
+        assert.deepEqual(selectRetained(left, of, by, now).remove, []);
       }),
     );
   });
 
-  const ownWhole = (stored: readonly StoredSnapshot[]): StoredSnapshot[] =>
+  const ownComplete = (stored: readonly StoredSnapshot[]): StoredSnapshot[] =>
     stored
-      .filter(({ schedule, clusterUID, whole }) => schedule === of.schedule && clusterUID === of.clusterUID && whole)
+      .filter(
+        ({ schedule, clusterUID, complete }) => schedule === of.schedule && clusterUID === of.clusterUID && complete,
+      )
       .toSorted((a, b) => b.takenAt - a.takenAt || (a.key < b.key ? 1 : -1));
   /** Derives days and weeks from the formatted date, independently of the arithmetic under test. */
   const dayName = ({ takenAt }: StoredSnapshot): string => new Date(takenAt).toISOString().slice(0, 10);
@@ -132,7 +139,7 @@ describe('retention', () => {
   test('keeps exactly what the keep rules select', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, { maxAgeMs: _, maxTotalBytes: __, ...by }) => {
-        const newestFirst = ownWhole(stored);
+        const newestFirst = ownComplete(stored);
         const { keepLast, keepDaily, keepWeekly } = by;
         const none = keepLast === undefined && keepDaily === undefined && keepWeekly === undefined;
         const promised = new Set([
@@ -140,7 +147,7 @@ describe('retention', () => {
           ...firstOfEach(newestFirst, dayName, keepDaily ?? 0),
           ...firstOfEach(newestFirst, weekName, keepWeekly ?? 0),
         ]);
-        const { keep } = retained(stored, of, by, now);
+        const { keep } = selectRetained(stored, of, by, now);
         assert.deepEqual(
           keep,
           newestFirst.filter((one) => promised.has(one)),
@@ -152,14 +159,14 @@ describe('retention', () => {
   test('lets only the newest snapshot exceed the age and size limits, and deletes no more than they require', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
-        const { keep } = retained(stored, of, by, now);
+        const { keep } = selectRetained(stored, of, by, now);
         const [newest, ...others] = keep;
         if (newest === undefined) return;
         const { maxAgeMs = Number.POSITIVE_INFINITY, maxTotalBytes, ...keepers } = by;
         for (const { takenAt } of others) assert.ok(now - takenAt <= maxAgeMs);
         const total = keep.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0n);
         if (maxTotalBytes !== undefined && others.length > 0) assert.ok(total <= maxTotalBytes);
-        const young = retained(stored, of, keepers, now).keep.filter(
+        const young = selectRetained(stored, of, keepers, now).keep.filter(
           (one) => one === newest || now - one.takenAt <= maxAgeMs,
         );
         assert.deepEqual(keep, young.slice(0, keep.length), 'the oldest are deleted first');
@@ -176,8 +183,8 @@ describe('retention', () => {
         fc.integer({ min: 0, max: 60 * DAY }),
         fc.integer({ min: -400 * DAY, max: 400 * DAY }),
         (stored, maxAgeMs, jump) => {
-          const { keep } = retained(stored, of, { maxAgeMs }, now + jump);
-          const [newest, ...others] = ownWhole(stored);
+          const { keep } = selectRetained(stored, of, { maxAgeMs }, now + jump);
+          const [newest, ...others] = ownComplete(stored);
           if (newest === undefined) return assert.deepEqual(keep, []);
           assert.deepEqual(keep, [newest, ...others.filter(({ takenAt }) => now + jump - takenAt <= maxAgeMs)]);
         },
@@ -188,8 +195,8 @@ describe('retention', () => {
   test('ignores clock jumps if there is no age limit', () => {
     fc.assert(
       fc.property(snapshots, rules, fc.integer({ min: -400 * DAY, max: 400 * DAY }), (stored, by, jump) => {
-        const before = retained(stored, of, { ...by, maxAgeMs: undefined }, now);
-        const after = retained(stored, of, { ...by, maxAgeMs: undefined }, now + jump);
+        const before = selectRetained(stored, of, { ...by, maxAgeMs: undefined }, now);
+        const after = selectRetained(stored, of, { ...by, maxAgeMs: undefined }, now + jump);
         assert.deepEqual(after, before);
       }),
     );

@@ -13,7 +13,7 @@ export type StoredSnapshot = {
   readonly takenAt: number;
   readonly sizeBytes: bigint;
   /** False if the database is missing or its size differs from the manifest. */
-  readonly whole: boolean;
+  readonly complete: boolean;
 };
 
 export type RetentionRules = {
@@ -29,7 +29,7 @@ export type RetentionRules = {
   readonly maxTotalBytes?: bigint | undefined;
 };
 
-export type Retained = { readonly keep: readonly StoredSnapshot[]; readonly remove: readonly StoredSnapshot[] };
+export type RetentionResult = { readonly keep: readonly StoredSnapshot[]; readonly remove: readonly StoredSnapshot[] };
 
 const DAY_MS = 86_400_000;
 
@@ -58,17 +58,17 @@ const newerFirst = (a: StoredSnapshot, b: StoredSnapshot): number => b.takenAt -
  * always kept, so that no rule can delete the last backup. A manifest without its database is deleted, unless there is
  * no complete snapshot at all.
  */
-export const retained = (
+export const selectRetained = (
   stored: readonly StoredSnapshot[],
   of: { readonly schedule: string; readonly clusterUID: string },
   rules: RetentionRules,
   now: number,
-): Retained => {
+): RetentionResult => {
   const own = stored
     .filter(({ schedule, clusterUID }) => schedule === of.schedule && clusterUID === of.clusterUID)
     .toSorted(newerFirst);
-  const whole = own.filter((one) => one.whole);
-  const [newest, ...others] = whole;
+  const complete = own.filter((one) => one.complete);
+  const [newest, ...others] = complete;
   if (newest === undefined) return { keep: [], remove: [] };
 
   const { keepLast, keepDaily, keepWeekly, maxAgeMs, maxTotalBytes } = rules;
@@ -76,11 +76,11 @@ export const retained = (
   const wanted = new Set(
     selective
       ? [
-          ...whole.slice(0, keepLast ?? 0),
-          ...newestOfEach(whole, dayOf, keepDaily),
-          ...newestOfEach(whole, weekOf, keepWeekly),
+          ...complete.slice(0, keepLast ?? 0),
+          ...newestOfEach(complete, dayOf, keepDaily),
+          ...newestOfEach(complete, weekOf, keepWeekly),
         ]
-      : whole,
+      : complete,
   );
   const keep = [newest];
   let total = newest.sizeBytes;

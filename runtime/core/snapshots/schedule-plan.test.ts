@@ -28,7 +28,7 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
   uid: `uid-${name}`,
   createdAt: at(created),
   deleting: false,
-  asked: false,
+  proofRequested: false,
   status: {
     ...present({ phase }),
     ...(phase === 'Complete' ? { completionTime: `2026-11-30T${created}.000Z`, revision: '7' } : {}),
@@ -42,7 +42,7 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
   },
 });
 const stepOf = (change: Partial<ScheduleObserved>): string => planSchedule(observed(change)).step.do;
-const said = (change: Partial<ScheduleObserved>, type: string): string | undefined =>
+const reasonOf = (change: Partial<ScheduleObserved>, type: string): string | undefined =>
   planSchedule(observed(change)).status?.conditions?.find((one) => one.type === type)?.reason;
 
 describe('a schedule', () => {
@@ -85,9 +85,9 @@ describe('a schedule', () => {
   });
 
   test('records a snapshot that an earlier reconcile created but did not record, without creating another', () => {
-    const made = snapshot(`nightly-${at('12:00:00') / 1_000}`, undefined, '12:00:01');
+    const created = snapshot(`nightly-${at('12:00:00') / 1_000}`, undefined, '12:00:01');
     const { step, status } = planSchedule(
-      observed({ snapshots: [made], spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }),
+      observed({ snapshots: [created], spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }),
     );
     assert.equal(step.do, 'Wait');
     assert.equal(status?.lastScheduleTime, '2026-11-30T12:00:00.000Z');
@@ -111,34 +111,37 @@ describe('a schedule', () => {
 
   test('reports why it takes no snapshots', () => {
     assert.equal(stepOf({ spec: { ...observed().spec, suspend: true } }), 'Wait');
-    assert.equal(said({ spec: { ...observed().spec, suspend: true } }, 'Active'), 'ScheduleSuspended');
-    assert.equal(said({ times: { invalid: 'field 2' } }, 'Active'), 'ScheduleInvalid');
+    assert.equal(reasonOf({ spec: { ...observed().spec, suspend: true } }, 'Active'), 'ScheduleSuspended');
+    assert.equal(reasonOf({ times: { invalid: 'field 2' } }, 'Active'), 'ScheduleInvalid');
     const good = [snapshot('nightly-2', 'Complete', '12:00:00')];
-    assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good }, 'BackupHealthy'), 'ScheduleInvalid');
+    assert.equal(reasonOf({ times: { invalid: 'field 2' }, snapshots: good }, 'BackupHealthy'), 'ScheduleInvalid');
     const spec = { ...observed().spec, suspend: true };
-    assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good, spec }, 'BackupHealthy'), 'ScheduleSuspended');
-    assert.equal(said({ cluster: 'absent' }, 'Active'), 'ClusterNotFound');
-    assert.equal(said({ cluster: 'paused' }, 'Active'), 'ClusterPaused');
-    assert.equal(said({ cluster: 'silent' }, 'Active'), 'Scheduled');
+    assert.equal(
+      reasonOf({ times: { invalid: 'field 2' }, snapshots: good, spec }, 'BackupHealthy'),
+      'ScheduleSuspended',
+    );
+    assert.equal(reasonOf({ cluster: 'absent' }, 'Active'), 'ClusterNotFound');
+    assert.equal(reasonOf({ cluster: 'paused' }, 'Active'), 'ClusterPaused');
+    assert.equal(reasonOf({ cluster: 'silent' }, 'Active'), 'Scheduled');
   });
 
   test('is healthy if its last successful snapshot is recent and no later one has failed', () => {
     const good = snapshot('nightly-2', 'Complete', '12:00:00');
     const done = { status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' } };
-    assert.equal(said({ ...done, snapshots: [good] }, 'BackupHealthy'), 'BackupFresh');
-    assert.equal(said({ ...done, snapshots: [] }, 'BackupHealthy'), 'BackupPending');
+    assert.equal(reasonOf({ ...done, snapshots: [good] }, 'BackupHealthy'), 'BackupFresh');
+    assert.equal(reasonOf({ ...done, snapshots: [] }, 'BackupHealthy'), 'BackupPending');
     const forgotten = { status: { ...done.status, lastSuccessfulTime: '2026-11-30T12:00:05.000Z' }, snapshots: [] };
     const health = planSchedule(observed(forgotten)).status?.conditions?.find(({ type }) => type === 'BackupHealthy');
     assert.equal(health?.status, 'Unknown', 'deleted EtcdSnapshots do not mean that no snapshot was taken');
     const bad = snapshot('nightly-3', 'Failed', '12:05:00');
-    assert.equal(said({ ...done, snapshots: [good, bad] }, 'BackupHealthy'), 'BackupFailed');
+    assert.equal(reasonOf({ ...done, snapshots: [good, bad] }, 'BackupHealthy'), 'BackupFailed');
     assert.equal(
-      said({ ...done, snapshots: [bad, snapshot('n', 'Complete', '12:06:00')] }, 'BackupHealthy'),
+      reasonOf({ ...done, snapshots: [bad, snapshot('n', 'Complete', '12:06:00')] }, 'BackupHealthy'),
       'BackupFresh',
     );
     const old = snapshot('nightly-1', 'Complete', '08:00:00');
-    assert.equal(said({ ...done, snapshots: [old] }, 'BackupHealthy'), 'BackupOverdue');
-    assert.equal(said({ ...done, snapshots: [old], cluster: 'paused' }, 'BackupHealthy'), 'BackupFresh');
+    assert.equal(reasonOf({ ...done, snapshots: [old] }, 'BackupHealthy'), 'BackupOverdue');
+    assert.equal(reasonOf({ ...done, snapshots: [old], cluster: 'paused' }, 'BackupHealthy'), 'BackupFresh');
   });
 
   test('is unhealthy after ten minutes without a snapshot, and reports the cause', () => {
@@ -183,10 +186,10 @@ describe('a schedule', () => {
     };
     const change = { now: at('03:00:30'), times: weekdays, snapshots: [{ ...friday, status }] };
     const begun = { status: { lastScheduleTime: '2026-11-30T03:00:00.000Z' } };
-    assert.equal(said({ ...change, ...begun }, 'BackupHealthy'), 'BackupFresh');
+    assert.equal(reasonOf({ ...change, ...begun }, 'BackupHealthy'), 'BackupFresh');
     const tuesday = { last: weekdays.next, before: weekdays.last, next: undefined };
     assert.equal(
-      said({ ...change, times: tuesday, now: weekdays.next + 1_000, cluster: 'silent' }, 'BackupHealthy'),
+      reasonOf({ ...change, times: tuesday, now: weekdays.next + 1_000, cluster: 'silent' }, 'BackupHealthy'),
       'BackupOverdue',
     );
   });
@@ -231,9 +234,9 @@ type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 
 describe("a schedule's restore tests", () => {
   const every = (n: number) => ({ ...observed().spec, proof: { every: n } });
-  const asked = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
+  const withProof = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
     ...one,
-    asked: true,
+    proofRequested: true,
     status: {
       ...one.status,
       ...(proof === undefined
@@ -256,13 +259,13 @@ describe("a schedule's restore tests", () => {
     return step.do === 'Begin' && step.prove;
   };
   const good = (name: string, created: string) => snapshot(name, 'Complete', created);
-  const rested = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
+  const upToDate = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
 
   test('cover the first snapshot and every nth after it', () => {
     assert.equal(begins({ spec: observed().spec }), false, 'the spec requests no restore tests');
     assert.equal(begins({ spec: every(3) }), true);
     assert.equal(
-      begins({ spec: every(3), snapshots: [asked(good('a', '10:00:00'))] }),
+      begins({ spec: every(3), snapshots: [withProof(good('a', '10:00:00'))] }),
       false,
       'the first snapshot is being tested',
     );
@@ -276,12 +279,16 @@ describe("a schedule's restore tests", () => {
       const common = { now, times, spec: every(3), createdAt: at('12:00:00') };
       const { step } = planSchedule(observed({ ...common, status, snapshots }));
       assert.ok(step.do === 'Begin');
-      const made: ScheduledSnapshot = { ...good(step.name, '12:00:00'), createdAt: now + 1_000, asked: step.prove };
-      status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, made] })).status ?? {};
+      const created: ScheduledSnapshot = {
+        ...good(step.name, '12:00:00'),
+        createdAt: now + 1_000,
+        proofRequested: step.prove,
+      };
+      status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, created] })).status ?? {};
       const time = new Date(now + 60_000).toISOString();
       if (step.prove) proven.push(n);
       // Retention leaves only two EtcdSnapshots.
-      snapshots = [...snapshots.slice(-1), step.prove ? asked(made, { time }) : made];
+      snapshots = [...snapshots.slice(-1), step.prove ? withProof(created, { time }) : created];
       status = planSchedule(observed({ ...common, now: now + 90_000, status, snapshots })).status ?? {};
     }
     assert.deepEqual(proven, [0, 3, 6, 9]);
@@ -291,26 +298,26 @@ describe("a schedule's restore tests", () => {
     const waiting = { spec: every(10), status: { snapshotsSinceProof: 1 } };
     const times = { last: at('12:00:00'), before: at('11:00:00'), next: at('13:00:00') };
     for (const result of ['Failed', 'Blocked'] as const) {
-      const snapshots = [asked(good('a', '11:00:00'), { result })];
+      const snapshots = [withProof(good('a', '11:00:00'), { result })];
       assert.equal(begins({ ...waiting, times, snapshots }), true, result);
     }
-    assert.equal(begins({ ...waiting, snapshots: [asked(good('a', '11:00:00'), {})] }), false);
-    assert.equal(begins({ ...waiting, snapshots: [asked(snapshot('a', 'Failed', '11:00:00'))] }), true);
+    assert.equal(begins({ ...waiting, snapshots: [withProof(good('a', '11:00:00'), {})] }), false);
+    assert.equal(begins({ ...waiting, snapshots: [withProof(snapshot('a', 'Failed', '11:00:00'))] }), true);
     assert.equal(
-      begins({ spec: every(1), snapshots: [asked(good('a', '11:00:00'))] }),
+      begins({ spec: every(1), snapshots: [withProof(good('a', '11:00:00'))] }),
       true,
       'every snapshot is tested',
     );
   });
 
   test('make the backups unhealthy from a failed test until a later one passes', () => {
-    const bad = asked(good('bad', '11:00:00'), {
+    const bad = withProof(good('bad', '11:00:00'), {
       result: 'Failed',
       reason: 'SnapshotDamaged',
       message: 's3://b/k has another SHA-256',
     });
     const healthOf = (change: Partial<ScheduleObserved>) => {
-      const { status } = planSchedule(observed({ spec: every(3), status: rested, ...change }));
+      const { status } = planSchedule(observed({ spec: every(3), status: upToDate, ...change }));
       return { status, health: status?.conditions?.find(({ type }) => type === 'BackupHealthy') };
     };
     const after = healthOf({ snapshots: [bad, good('newer', '12:00:00')] });
@@ -325,20 +332,20 @@ describe("a schedule's restore tests", () => {
 
     const healed = healthOf({
       status: after.status ?? {},
-      snapshots: [bad, asked(good('newer', '12:00:00'), { time: '2026-11-30T12:05:00.000Z' })],
+      snapshots: [bad, withProof(good('newer', '12:00:00'), { time: '2026-11-30T12:05:00.000Z' })],
     });
     assert.deepEqual([healed.health?.status, healed.health?.reason], ['True', 'BackupFresh']);
     assert.equal(healed.status?.lastProvenTime, '2026-11-30T12:05:00.000Z');
   });
 
   test('that were blocked are reported after more severe problems', () => {
-    const blocked = asked(good('a', '12:00:00'), {
+    const blocked = withProof(good('a', '12:00:00'), {
       result: 'Blocked',
       reason: 'StoreUnreachable',
       message: 'no route',
     });
-    const change = { spec: every(3), status: rested };
-    assert.equal(said({ ...change, snapshots: [blocked] }, 'BackupHealthy'), 'ProofBlocked');
+    const change = { spec: every(3), status: upToDate };
+    assert.equal(reasonOf({ ...change, snapshots: [blocked] }, 'BackupHealthy'), 'ProofBlocked');
     const failed = snapshot('b', 'Failed', '12:05:00');
     const { status } = planSchedule(observed({ ...change, snapshots: [blocked, failed] }));
     const health = status?.conditions?.find(({ type }) => type === 'BackupHealthy');
@@ -349,11 +356,11 @@ describe("a schedule's restore tests", () => {
   test('are overdue after twice the configured number of snapshots, even if EtcdSnapshots were deleted in between', () => {
     const change = { spec: every(2), snapshots: [good('a', '12:00:00')] };
     const healthBy = (snapshotsSinceProof: number) =>
-      said({ ...change, status: { ...rested, snapshotsSinceProof } }, 'BackupHealthy');
+      reasonOf({ ...change, status: { ...upToDate, snapshotsSinceProof } }, 'BackupHealthy');
     assert.equal(healthBy(4), 'BackupFresh');
     assert.equal(healthBy(5), 'ProofOverdue');
     assert.equal(
-      said({ ...change, spec: observed().spec, status: { ...rested, snapshotsSinceProof: 50 } }, 'BackupHealthy'),
+      reasonOf({ ...change, spec: observed().spec, status: { ...upToDate, snapshotsSinceProof: 50 } }, 'BackupHealthy'),
       'BackupFresh',
       'the spec no longer requests restore tests',
     );

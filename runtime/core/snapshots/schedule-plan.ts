@@ -3,7 +3,7 @@
  * and passes in the scheduled times.
  */
 
-import { ageMs } from '../../../api/age.ts';
+import { parseAgeMs } from '../../../api/age.ts';
 import type { ConditionType } from '../../../api/conditions.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -11,10 +11,10 @@ import type {
   EtcdSnapshotScheduleSpec,
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
+import { MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type ConditionValue, conditions } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
 import type { RetentionRules } from './retention.ts';
@@ -25,7 +25,7 @@ export type ScheduledSnapshot = {
   readonly createdAt: Instant;
   readonly deleting: boolean;
   /** Whether it has the annotation that requests a restore test. */
-  readonly asked: boolean;
+  readonly proofRequested: boolean;
   readonly status: EtcdSnapshotStatus;
 };
 
@@ -65,11 +65,11 @@ const STARTING_DEADLINE_SECONDS = 3_600;
 const FAILURES_KEPT = 5;
 const BUSY_MS = 10_000;
 /** The maximum requeue delay. Node.js timers overflow after about 24 days, which a monthly schedule would exceed. */
-const MAX_REST_MS = 3_600_000;
+const MAX_REQUEUE_MS = 3_600_000;
 /** How long a new schedule may have no snapshot before that is reported, which allows a new cluster to bootstrap. */
-const FIRST_WITHIN_MS = 600_000;
+const FIRST_SNAPSHOT_GRACE_MS = 600_000;
 /** A restore test is overdue after this multiple of `proof.every` snapshots without one. */
-const LATE_AFTER = 2;
+const PROOF_OVERDUE_FACTOR = 2;
 
 const UNIT_BYTES = { '': 1n, Ki: 1n << 10n, Mi: 1n << 20n, Gi: 1n << 30n, Ti: 1n << 40n } as const;
 
@@ -81,13 +81,13 @@ export const retentionRules = (retention: EtcdSnapshotScheduleSpec['retention'])
     keepLast,
     keepDaily,
     keepWeekly,
-    maxAgeMs: ageMs(maxAge),
+    maxAgeMs: parseAgeMs(maxAge),
     maxTotalBytes: size === null ? undefined : BigInt(size[1] ?? 0) * UNIT_BYTES[size[2] as keyof typeof UNIT_BYTES],
   };
 };
 
 export const scheduledName = (schedule: string, due: Instant): string =>
-  nameEnding(schedule, `-${Math.floor(due / 1_000)}`, MAX_SNAPSHOT_NAME_LENGTH);
+  withNameSuffix(schedule, `-${Math.floor(due / 1_000)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 const isRunning = ({ status }: ScheduledSnapshot): boolean => status.phase !== 'Complete' && status.phase !== 'Failed';
 const takenAt = ({ status }: ScheduledSnapshot): number =>
@@ -110,8 +110,8 @@ const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   // A recreated schedule has no status, so use its predecessor's snapshots to avoid taking another one immediately.
   const begun = recorded ?? Math.max(...snapshots.map(({ createdAt }) => createdAt));
   if (last === undefined || last <= begun) return undefined;
-  const patience = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
-  return now - last <= patience ? last : undefined;
+  const deadlineMs = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
+  return now - last <= deadlineMs ? last : undefined;
 };
 
 type LastProof = NonNullable<EtcdSnapshotScheduleStatus['lastProof']>;
@@ -140,73 +140,73 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
 };
 
 /** Whether to request a restore test for the snapshot that is being started. */
-const asksForProof = (observed: ScheduleObserved): boolean => {
+const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   const every = observed.spec.proof?.every;
   if (every === undefined) return false;
-  const asked = observed.snapshots.filter((one) => one.asked).toSorted(laterFirst);
+  const requested = observed.snapshots.filter((one) => one.proofRequested).toSorted(laterFirst);
   const last = lastProofOf(observed);
   // Keep requesting tests until one passes, because a blocked test shows nothing, and after a failed one the user needs
   // a known-good snapshot.
   if (last !== undefined && last.result !== 'Passed') return true;
   // The last snapshot that was due for a test has failed, so test this one instead.
-  if (asked[0]?.status.phase === 'Failed') return true;
+  if (requested[0]?.status.phase === 'Failed') return true;
   if (every === 1) return true;
-  if (last === undefined) return asked.length === 0;
+  if (last === undefined) return requested.length === 0;
   return ((observed.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
 };
 
 /** All problems with the backups, most severe first. */
-const troublesOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
+const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
   const { times, now, snapshots, spec, status } = observed;
-  const troubles: ConditionValue[] = [];
-  const trouble = (reason: Reason, message: string): void => {
-    troubles.push({ status: 'False', reason, message });
+  const problems: ConditionValue[] = [];
+  const addProblem = (reason: Reason, message: string): void => {
+    problems.push({ status: 'False', reason, message });
   };
   const proof = lastProofOf(observed);
   const found = `${proof?.snapshot}: ${proof?.reason}: ${proof?.message ?? ''}`;
-  if (proof?.result === 'Failed') trouble('ProofFailed', found);
+  if (proof?.result === 'Failed') addProblem('ProofFailed', found);
 
   const [latest] = snapshots.filter((one) => !isRunning(one)).toSorted(laterFirst);
   if (latest?.status.phase === 'Failed') {
     const cause = latest.status.conditions?.find(({ type }) => type === 'Ready');
-    trouble('BackupFailed', `${latest.name}: ${cause?.reason ?? 'failed'}: ${cause?.message ?? ''}`);
+    addProblem('BackupFailed', `${latest.name}: ${cause?.reason ?? 'failed'}: ${cause?.message ?? ''}`);
   }
 
   const isIdle = spec.suspend === true || observed.cluster === 'paused';
   // Report an invalid schedule here too, because without scheduled times the last snapshot would count as recent
   // forever.
-  if (!isIdle && 'invalid' in times) trouble('ScheduleInvalid', times.invalid);
+  if (!isIdle && 'invalid' in times) addProblem('ScheduleInvalid', times.invalid);
   if (newest === undefined) {
     const [running] = snapshots.filter(isRunning).toSorted(laterFirst);
-    const doing = running?.status.conditions?.find(({ type }) => type === 'Ready');
+    const progress = running?.status.conditions?.find(({ type }) => type === 'Ready');
     // If the user has deleted all EtcdSnapshots, snapshots were still taken, so wait for the next one.
     const none = latest === undefined && status.lastSuccessfulTime === undefined;
-    if (!isIdle && none && now - observed.createdAt >= FIRST_WITHIN_MS) {
-      const words = doing === undefined ? '' : `; ${running?.name}: ${doing.reason}: ${doing.message ?? ''}`;
-      trouble('BackupPending', `no snapshot has been taken since ${time(observed.createdAt)}${words}`);
+    if (!isIdle && none && now - observed.createdAt >= FIRST_SNAPSHOT_GRACE_MS) {
+      const detail = progress === undefined ? '' : `; ${running?.name}: ${progress.reason}: ${progress.message ?? ''}`;
+      addProblem('BackupPending', `no snapshot has been taken since ${time(observed.createdAt)}${detail}`);
     }
   } else if (!isIdle && !('invalid' in times) && times.before !== undefined && takenAt(newest) < times.before) {
-    trouble(
+    addProblem(
       'BackupOverdue',
       `the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}; at least two scheduled runs have been missed since`,
     );
   }
 
-  if (proof?.result === 'Blocked') trouble('ProofBlocked', found);
+  if (proof?.result === 'Blocked') addProblem('ProofBlocked', found);
   const since = status.snapshotsSinceProof ?? 0;
-  if (spec.proof !== undefined && since > LATE_AFTER * spec.proof.every) {
+  if (spec.proof !== undefined && since > PROOF_OVERDUE_FACTOR * spec.proof.every) {
     const when =
       proof === undefined ? 'none has finished yet' : `the last one tested ${proof.snapshot} at ${proof.time}`;
-    trouble(
+    addProblem(
       'ProofOverdue',
       `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
     );
   }
-  return troubles;
+  return problems;
 };
 
-const healthOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
-  const [worst, ...others] = troublesOf(observed, newest);
+const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
+  const [worst, ...others] = findProblems(observed, newest);
   if (worst !== undefined) {
     const more = others.map(({ reason, message }) => `${reason}: ${message}`);
     return { ...worst, message: [worst.message, ...more].join('; also ') };
@@ -233,7 +233,7 @@ const healthOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefi
   };
 };
 
-const activityOf = ({ spec, times, cluster }: ScheduleObserved): ConditionValue => {
+const activeCondition = ({ spec, times, cluster }: ScheduleObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
   if (cluster === 'absent') {
@@ -250,14 +250,14 @@ const activityOf = ({ spec, times, cluster }: ScheduleObserved): ConditionValue 
 };
 
 /** The Ready condition, which `crossplane resource trace` shows. */
-const readinessOf = (activity: ConditionValue, health: ConditionValue): ConditionValue =>
+const readyCondition = (activity: ConditionValue, health: ConditionValue): ConditionValue =>
   activity.status === 'True' ? health : activity;
 
 /**
  * Counts the snapshots started since the last restore test. The count is kept incrementally, because EtcdSnapshots may
  * have been deleted in between.
  */
-const sinceProof = (
+const countSinceProof = (
   observed: ScheduleObserved,
   proof: LastProof | undefined,
   begun: boolean,
@@ -270,16 +270,16 @@ const sinceProof = (
   return { snapshotsSinceProof: after.length };
 };
 
-const statusOf = (observed: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
+const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
   const [newest] = observed.snapshots
     .filter(({ status }) => status.phase === 'Complete')
     .toSorted((a, b) => takenAt(b) - takenAt(a));
-  const activity = activityOf(observed);
-  const health = healthOf(observed, newest);
-  const said: Record<ConditionType<'EtcdSnapshotSchedule'>, ConditionValue> = {
+  const activity = activeCondition(observed);
+  const health = healthCondition(observed, newest);
+  const values: Record<ConditionType<'EtcdSnapshotSchedule'>, ConditionValue> = {
     Active: activity,
     BackupHealthy: health,
-    Ready: readinessOf(activity, health),
+    Ready: readyCondition(activity, health),
   };
   const { snapshotsSinceProof: _, ...before } = observed.status;
   const proof = lastProofOf(observed);
@@ -290,9 +290,9 @@ const statusOf = (observed: ScheduleObserved, begun: Instant | undefined, name: 
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
     ...present({ lastProof: proof }),
     ...(proof?.result === 'Passed' ? { lastProvenTime: proof.time } : {}),
-    ...sinceProof(observed, proof, begun !== undefined),
+    ...countSinceProof(observed, proof, begun !== undefined),
     observedGeneration: observed.generation,
-    conditions: conditions(observed.status.conditions, observed.now, observed.generation, said),
+    conditions: buildConditions(observed.status.conditions, observed.now, observed.generation, values),
   };
   return equalJson(next, observed.status) ? undefined : next;
 };
@@ -310,24 +310,26 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   }
 
   const next =
-    'invalid' in times || times.next === undefined ? undefined : Math.min(MAX_REST_MS, Math.max(100, times.next - now));
+    'invalid' in times || times.next === undefined
+      ? undefined
+      : Math.min(MAX_REQUEUE_MS, Math.max(100, times.next - now));
   // Requeue ten minutes after creation to check for the first snapshot, because no watch event would do so.
-  const first = observed.createdAt + FIRST_WITHIN_MS - now;
-  const rest: ScheduleDecision = {
+  const first = observed.createdAt + FIRST_SNAPSHOT_GRACE_MS - now;
+  const idle: ScheduleDecision = {
     step: { do: 'Wait', recheckMs: first > 0 ? Math.min(first, next ?? first) : next },
-    status: statusOf(observed, undefined, undefined),
+    status: buildStatus(observed, undefined, undefined),
   };
   if ('invalid' in times || spec.suspend === true || observed.cluster === 'absent' || observed.cluster === 'paused')
-    return rest;
+    return idle;
 
   const due = dueNow(observed);
-  if (due === undefined) return rest;
+  if (due === undefined) return idle;
   const name = scheduledName(observed.name, due);
   // An earlier reconcile created this snapshot but failed to record it.
-  if (snapshots.some((one) => one.name === name)) return { step: rest.step, status: statusOf(observed, due, name) };
+  if (snapshots.some((one) => one.name === name)) return { step: idle.step, status: buildStatus(observed, due, name) };
   // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
-  if (observed.cluster === 'silent') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
+  if (observed.cluster === 'silent') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
   const busy = snapshots.some(isRunning);
-  if (busy && spec.concurrencyPolicy !== 'Allow') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
-  return { step: { do: 'Begin', name, due, prove: asksForProof(observed) }, status: undefined };
+  if (busy && spec.concurrencyPolicy !== 'Allow') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
+  return { step: { do: 'Begin', name, due, prove: shouldRequestProof(observed) }, status: undefined };
 };

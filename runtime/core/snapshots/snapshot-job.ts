@@ -5,7 +5,7 @@ import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { GROUP, SNAPSHOT_APP } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { AGENT } from '../restore/seeding.ts';
+import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
@@ -20,15 +20,15 @@ export const AGENT_PORT = 8080;
 /** Directory with `server/ca.crt`, `client/tls.crt` and `client/tls.key`, as far as the cluster uses them. */
 export const MEMBER_TLS_MOUNT = '/etc/etcd-operator/members';
 export const ROOT_PASSWORD_VARIABLE = 'ETCD_PASSWORD';
-const TRIES_AFTER_THE_FIRST = 3;
+const BACKOFF_LIMIT = 3;
 /**
  * How long a finished Job is kept, so that the controller still finds the result after downtime. After that, a new Job
  * finds the stored snapshot.
  */
-const KEPT_SECONDS = 600;
+const TTL_SECONDS = 600;
 
 /** The request for the agent, passed as JSON in its environment. It contains no secrets. */
-export type SnapshotAgentOrder = {
+export type SnapshotRequest = {
   readonly snapshot: { readonly name: string; readonly uid: string };
   readonly cluster: {
     readonly namespace: string;
@@ -43,11 +43,11 @@ export type SnapshotAgentOrder = {
   readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] };
 };
 
-export const ORDER_VARIABLE = 'ETCD_OPERATOR_SNAPSHOT';
+export const SNAPSHOT_REQUEST_ENV = 'ETCD_OPERATOR_SNAPSHOT';
 
 export const snapshotJobName = (snapshot: string): string => `${snapshot}-snap`;
 
-export type SnapshotJobOf = {
+export type SnapshotJobOptions = {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
@@ -57,58 +57,63 @@ export type SnapshotJobOf = {
   readonly clusterID: string;
   readonly clusterUID: string;
   readonly access: MemberAccess;
-  readonly schedule?: SnapshotAgentOrder['schedule'];
+  readonly schedule?: SnapshotRequest['schedule'];
   readonly agentImage: string;
   readonly installation: Installation;
   readonly imagePullSecrets?: readonly { readonly name: string }[];
 };
 
-export const snapshotJob = (of: SnapshotJobOf): Job => {
-  const store = storeAccess(of.destination, false, of.installation);
-  const order: SnapshotAgentOrder = {
-    snapshot: { name: of.name, uid: of.uid },
-    cluster: { namespace: of.namespace, name: of.cluster, uid: of.clusterUID, clusterID: of.clusterID },
-    members: of.sources,
-    destination: of.destination,
-    ...present({ schedule: of.schedule }),
+export const snapshotJob = (options: SnapshotJobOptions): Job => {
+  const store = storeAccess(options.destination, false, options.installation);
+  const request: SnapshotRequest = {
+    snapshot: { name: options.name, uid: options.uid },
+    cluster: {
+      namespace: options.namespace,
+      name: options.cluster,
+      uid: options.clusterUID,
+      clusterID: options.clusterID,
+    },
+    members: options.sources,
+    destination: options.destination,
+    ...present({ schedule: options.schedule }),
   };
-  const { caSecret, clientSecret, rootSecret } = of.access;
+  const { caSecret, clientSecret, rootSecret } = options.access;
   const env: EnvVar[] = [
-    { name: ORDER_VARIABLE, value: JSON.stringify(order) },
+    { name: SNAPSHOT_REQUEST_ENV, value: JSON.stringify(request) },
     ...store.env,
     ...(rootSecret === undefined
       ? []
       : [{ name: ROOT_PASSWORD_VARIABLE, valueFrom: { secretKeyRef: { name: rootSecret, key: 'password' } } }]),
   ];
   const memberTls = [
-    ...(caSecret === undefined ? [] : [{ folder: 'server', secretName: caSecret, keys: ['ca.crt'] }]),
+    ...(caSecret === undefined ? [] : [{ directory: 'server', secretName: caSecret, keys: ['ca.crt'] }]),
     ...(clientSecret === undefined
       ? []
-      : [{ folder: 'client', secretName: clientSecret, keys: ['tls.crt', 'tls.key'] }]),
+      : [{ directory: 'client', secretName: clientSecret, keys: ['tls.crt', 'tls.key'] }]),
   ];
   const mounts: VolumeMount[] = [
-    ...memberTls.map(({ folder }) => ({
-      name: `members-${folder}`,
-      mountPath: `${MEMBER_TLS_MOUNT}/${folder}`,
+    ...memberTls.map(({ directory }) => ({
+      name: `members-${directory}`,
+      mountPath: `${MEMBER_TLS_MOUNT}/${directory}`,
       readOnly: true,
     })),
     ...store.mounts,
   ];
   const volumes: Volume[] = [
-    ...memberTls.map(({ folder, secretName, keys }) => ({
-      name: `members-${folder}`,
+    ...memberTls.map(({ directory, secretName, keys }) => ({
+      name: `members-${directory}`,
       secret: { secretName, items: keys.map((key) => ({ key, path: key })) },
     })),
     ...store.volumes,
   ];
   return agentJob({
-    name: snapshotJobName(of.name),
-    snapshot: of,
-    cluster: of.cluster,
+    name: snapshotJobName(options.name),
+    snapshot: options,
+    cluster: options.cluster,
     appName: SNAPSHOT_APP,
-    triesAfterTheFirst: TRIES_AFTER_THE_FIRST,
-    keptSeconds: KEPT_SECONDS,
-    judges: ['snapshot'],
+    backoffLimit: BACKOFF_LIMIT,
+    ttlSeconds: TTL_SECONDS,
+    failFastContainers: ['snapshot'],
     serviceAccountName: store.serviceAccountName,
     pod: {
       // Evict the Pod one minute after its node becomes unreachable, instead of the default five.
@@ -118,13 +123,13 @@ export const snapshotJob = (of: SnapshotJobOf): Job => {
         effect: 'NoExecute',
         tolerationSeconds: 60,
       })),
-      ...(of.imagePullSecrets === undefined ? {} : { imagePullSecrets: [...of.imagePullSecrets] }),
+      ...(options.imagePullSecrets === undefined ? {} : { imagePullSecrets: [...options.imagePullSecrets] }),
       containers: [
         {
           name: 'snapshot',
-          image: of.agentImage,
+          image: options.agentImage,
           imagePullPolicy: 'IfNotPresent',
-          command: [...AGENT, 'snapshot'],
+          command: [...AGENT_COMMAND, 'snapshot'],
           env,
           ports: [{ name: 'progress', containerPort: AGENT_PORT, protocol: 'TCP' }],
           resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },

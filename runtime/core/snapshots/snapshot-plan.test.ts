@@ -37,7 +37,7 @@ const job = (change: Partial<ObservedJob> = {}): ObservedJob => ({
   message: undefined,
   report: unknown('its Pod is gone'),
   waiting: undefined,
-  lost: undefined,
+  lostNode: undefined,
   ...change,
 });
 const observation = (change: Partial<SnapshotObserved> = {}): SnapshotObserved => ({
@@ -162,10 +162,14 @@ describe('an EtcdSnapshot', () => {
   test('shows its progress, the last failure, and why its Pod does not start', () => {
     const { status } = planSnapshot(observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n } }));
     assert.partialDeepStrictEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 100 });
-    const told = planSnapshot(
+    const reported = planSnapshot(
       observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
     );
-    assert.equal(told.status?.progress?.bytesPerSecond, 700, "the agent's speed takes precedence over the Job's age");
+    assert.equal(
+      reported.status?.progress?.bytesPerSecond,
+      700,
+      "the agent's speed takes precedence over the Job's age",
+    );
     const again = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
     assert.match(
       planSnapshot(observation({ job: again })).status?.conditions?.[0]?.message ?? '',
@@ -184,7 +188,7 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('is retried on another node if its node is unreachable, because Kubernetes would wait for that node', () => {
-    const { step, status } = planSnapshot(observation({ job: job({ lost: 'n2' }) }));
+    const { step, status } = planSnapshot(observation({ job: job({ lostNode: 'n2' }) }));
     assert.deepEqual(step, { do: 'DeleteJob', uid: 'j1' });
     assert.match(status?.conditions?.[0]?.message ?? '', /n2/);
     assert.equal(status?.phase, 'Started');

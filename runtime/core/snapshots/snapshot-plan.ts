@@ -8,7 +8,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type ConditionValue, conditions } from '../cluster/conditions.ts';
+import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -41,7 +41,7 @@ export type ObservedJob = {
   /**
    * An unreachable node with a terminating Pod of this Job. The Job creates no replacement Pod until that node is back.
    */
-  readonly lost: string | undefined;
+  readonly lostNode: string | undefined;
 };
 
 export type SnapshotProgress = {
@@ -117,9 +117,9 @@ const RECHECK_MS = 5_000;
 /** How often progress is written to the status. It is only informational, and every write is sent to all watchers. */
 const PROGRESS_MS = 3_000;
 
-const FINAL = new Set(['Complete', 'Failed']);
+const FINAL_PHASES = new Set(['Complete', 'Failed']);
 
-const failures: Record<string, Reason> = {
+const FAILURE_REASONS: Record<string, Reason> = {
   AccessDenied: 'StoreAccessDenied',
   BucketMissing: 'StoreMissing',
   NotFound: 'StoreMissing',
@@ -136,14 +136,14 @@ const failures: Record<string, Reason> = {
 
 const withCondition = (
   observed: SnapshotObserved,
-  said: ConditionValue,
+  ready: ConditionValue,
   change: Partial<EtcdSnapshotStatus>,
 ): EtcdSnapshotStatus | undefined => {
   const next: EtcdSnapshotStatus = {
     ...observed.status,
     ...change,
     observedGeneration: observed.generation,
-    conditions: conditions(observed.status.conditions, observed.now, observed.generation, { Ready: said }),
+    conditions: buildConditions(observed.status.conditions, observed.now, observed.generation, { Ready: ready }),
   };
   return equalJson(next, observed.status) ? undefined : next;
 };
@@ -219,8 +219,8 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
     phase: 'Started',
     startTime: observed.status.startTime ?? new Date(began).toISOString(),
   };
-  if (job.lost !== undefined) {
-    const message = `node ${job.lost}, on which the snapshot was being taken, is unreachable: retrying on another node`;
+  if (job.lostNode !== undefined) {
+    const message = `node ${job.lostNode}, on which the snapshot was being taken, is unreachable: retrying on another node`;
     return {
       step: { do: 'DeleteJob', uid: job.uid },
       status: withCondition(observed, { status: 'False', reason: 'SnapshotRunning', message }, base),
@@ -250,7 +250,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
 export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
   const { status, job, cluster } = observed;
   // The result is final, so an EtcdSnapshot is never taken twice. Deleting it leaves the stored snapshot in place.
-  if (observed.deleting || FINAL.has(status.phase ?? '')) return { step: { do: 'Nothing' }, status: undefined };
+  if (observed.deleting || FINAL_PHASES.has(status.phase ?? '')) return { step: { do: 'Nothing' }, status: undefined };
 
   if (job !== undefined && !job.deleting) {
     if (job.state === 'running') return running(observed, job);
@@ -273,7 +273,7 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
     }
     const report = job.report.value;
     if (report.done) return complete(observed, report);
-    return failed(observed, failures[report.reason] ?? 'SnapshotFailed', report.message);
+    return failed(observed, FAILURE_REASONS[report.reason] ?? 'SnapshotFailed', report.message);
   }
 
   const { clusterRef } = observed.spec;

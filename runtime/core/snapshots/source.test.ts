@@ -44,9 +44,9 @@ describe('the member that a snapshot is taken from', () => {
       { member: 'd', status: known(status('4', { clusterId: 'x' })) },
       { member: 'e', status: unknown('Unreachable: no route') },
     ];
-    const said = chosen(unfit);
-    for (const words of ['a: it is a learner', 'b: it has no leader', 'CORRUPT', 'not c', 'no route']) {
-      assert.ok(said.includes(words), `${words} in: ${said}`);
+    const message = chosen(unfit);
+    for (const fragment of ['a: it is a learner', 'b: it has no leader', 'CORRUPT', 'not c', 'no route']) {
+      assert.ok(message.includes(fragment), `${fragment} in: ${message}`);
     }
     assert.equal(chosen([]), 'none: no members found');
   });

@@ -13,7 +13,7 @@ export type Choice =
   /** Why each member was rejected, on one line. */
   | { readonly none: string };
 
-const objection = (status: EtcdMemberStatus, clusterID: string): string | undefined => {
+const rejectionReason = (status: EtcdMemberStatus, clusterID: string): string | undefined => {
   if (status.clusterId !== clusterID) return `it serves cluster ${status.clusterId}, not ${clusterID}`;
   if (status.isLearner) return 'it is a learner, so it may lack the latest writes';
   if (status.leaderId === undefined) return 'it has no leader, so it may lack the latest writes';
@@ -26,15 +26,15 @@ const objection = (status: EtcdMemberStatus, clusterID: string): string | undefi
  * database slows a member down. Members that may lack writes or have a CORRUPT alarm are never chosen.
  */
 export const chooseSource = (candidates: readonly Candidate[], clusterID: string): Choice => {
-  const able: { member: string; status: EtcdMemberStatus }[] = [];
-  const refused: string[] = [];
+  const eligible: { member: string; status: EtcdMemberStatus }[] = [];
+  const rejected: string[] = [];
   for (const { member, status } of candidates) {
-    const why = status.known ? objection(status.value, clusterID) : status.why;
-    if (why === undefined && status.known) able.push({ member, status: status.value });
-    else refused.push(`${member}: ${why}`);
+    const why = status.known ? rejectionReason(status.value, clusterID) : status.why;
+    if (why === undefined && status.known) eligible.push({ member, status: status.value });
+    else rejected.push(`${member}: ${why}`);
   }
   const leads = ({ status }: { status: EtcdMemberStatus }): number => Number(status.leaderId === status.memberId);
-  const [best] = able.toSorted(
+  const [best] = eligible.toSorted(
     (a, b) =>
       leads(a) - leads(b) ||
       (a.status.raftAppliedIndex === b.status.raftAppliedIndex
@@ -45,5 +45,5 @@ export const chooseSource = (candidates: readonly Candidate[], clusterID: string
           ? -1
           : 1),
   );
-  return best ?? { none: refused.length === 0 ? 'no members found' : refused.join('; ') };
+  return best ?? { none: rejected.length === 0 ? 'no members found' : rejected.join('; ') };
 };

@@ -32,7 +32,7 @@ export type StoredSource = {
 };
 
 /** The exact location of a stored snapshot. An EtcdSnapshot's destination contains only the key prefix. */
-const exactly = (destination: StoreFields, stored: string): StoreLocation | undefined => {
+const exactLocation = (destination: StoreFields, stored: string): StoreLocation | undefined => {
   const location = readLocation(destination);
   if (location.kind === 'unclear') return undefined;
   const { uri, withKey } = storeOf(location);
@@ -48,7 +48,7 @@ export const knownSnapshot = ({ metadata, spec, status }: EtcdSnapshot): KnownSn
   if (status?.phase !== 'Complete' || artifact === undefined || metadata.deletionTimestamp !== undefined)
     return undefined;
   if (revision === undefined || !/^\d{1,19}$/.test(revision)) return undefined;
-  const location = exactly(spec.destination, artifact.uri);
+  const location = exactLocation(spec.destination, artifact.uri);
   if (location === undefined) return undefined;
   return {
     name: metadata.name ?? '',

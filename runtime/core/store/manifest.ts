@@ -52,12 +52,12 @@ export const keyOfManifest = (key: string): string | undefined =>
 export const fileNameOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1);
 
 /** The directory that holds all snapshots of one cluster. */
-export const artifactFolder = (
+export const artifactDirectory = (
   prefix: string | undefined,
   of: { readonly namespace: string; readonly cluster: string },
 ): string => {
-  const folder = (prefix ?? '').replace(/^\/+/, '').replace(/([^/])$/, '$1/');
-  return `${folder}${of.namespace}/${of.cluster}/`;
+  const directory = (prefix ?? '').replace(/^\/+/, '').replace(/([^/])$/, '$1/');
+  return `${directory}${of.namespace}/${of.cluster}/`;
 };
 
 /**
@@ -67,7 +67,7 @@ export const artifactFolder = (
 export const artifactKey = (
   prefix: string | undefined,
   of: { readonly namespace: string; readonly cluster: string; readonly snapshot: string; readonly snapshotUID: string },
-): string => `${artifactFolder(prefix, of)}${of.snapshot}-${of.snapshotUID.slice(0, 8)}.db`;
+): string => `${artifactDirectory(prefix, of)}${of.snapshot}-${of.snapshotUID.slice(0, 8)}.db`;
 
 export const manifestText = (manifest: SnapshotManifest): string => `${JSON.stringify(manifest, undefined, 2)}\n`;
 
@@ -132,7 +132,7 @@ export const parseManifest = (source: string): SnapshotManifest => {
       `the manifest has format ${manifest.format}, but this version reads only format 1: a newer operator wrote it`,
     );
   }
-  const wrong = Object.entries(FIELDS).find(([field, check]) => !check(manifest[field]));
-  if (wrong !== undefined) throw new ManifestUnreadable(`the manifest has a missing or invalid ${wrong[0]}`);
+  const invalid = Object.entries(FIELDS).find(([field, check]) => !check(manifest[field]));
+  if (invalid !== undefined) throw new ManifestUnreadable(`the manifest has a missing or invalid ${invalid[0]}`);
   return manifest as unknown as SnapshotManifest;
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { DEFAULT_INSTALLATION } from './installation.ts';
 import type { StoreFields } from './location.ts';
-import { fieldsOf, locationName, nameIn, readLocation, storeAccess } from './stores.ts';
+import { locationName, locationNameFromFields, readLocation, storeAccess, toStoreFields } from './stores.ts';
 
 const bucket = { endpoint: 'https://s3', bucket: 'b', key: 'etcd/x.db' };
 const volume = { claimName: 'backups', subPath: 'etcd/x.db' };
@@ -18,7 +18,7 @@ describe('a snapshot location', () => {
   test('has exactly one store and converts back to the API fields', () => {
     assert.deepEqual(read({ s3: bucket }), { kind: 's3', ...bucket });
     for (const fields of [{ s3: bucket }, { pvc: volume }, { s3: bucket, encryption }, { pvc: volume, encryption }]) {
-      assert.deepEqual(fieldsOf(read(fields)), fields);
+      assert.deepEqual(toStoreFields(read(fields)), fields);
     }
     assert.equal(locationName(read({ s3: bucket })), 's3://b/etcd/x.db');
     assert.equal(locationName(read({ pvc: volume })), 'pvc://backups/etcd/x.db');
@@ -28,7 +28,7 @@ describe('a snapshot location', () => {
     for (const fields of [{}, { encryption }, { s3: bucket, pvc: volume }]) {
       const why = 'must have exactly one of s3 and pvc; set the one you want and remove the others';
       assert.deepEqual(readLocation(fields), { kind: 'unclear', why });
-      assert.equal(nameIn(fields), undefined);
+      assert.equal(locationNameFromFields(fields), undefined);
     }
   });
 });

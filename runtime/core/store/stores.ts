@@ -15,7 +15,7 @@ const STORES: { readonly [Kind in StoreKind]: (location: LocationOf<Kind>) => St
 export const storeOf = <Kind extends StoreKind>(location: LocationOf<Kind>): Store => STORES[location.kind](location);
 
 /** The result if the fields specify zero or several stores. */
-export type Unclear = {
+export type InvalidLocation = {
   readonly kind: 'unclear';
   /** The problem, worded to follow the field name in a message. */
   readonly why: string;
@@ -25,7 +25,7 @@ export type Unclear = {
  * Determines the store from the API fields. The API server rejects new objects with ambiguous fields but does not
  * revalidate stored ones, and a newer CRD may have a kind of store that this controller does not support.
  */
-export const readLocation = (fields: StoreFields): StoreLocation | Unclear => {
+export const readLocation = (fields: StoreFields): StoreLocation | InvalidLocation => {
   const kinds = Object.keys(STORES) as StoreKind[];
   const [kind, ...others] = kinds.filter((one) => fields[one] !== undefined);
   if (kind === undefined || others.length > 0) {
@@ -36,8 +36,8 @@ export const readLocation = (fields: StoreFields): StoreLocation | Unclear => {
 };
 
 /** The inverse of {@link readLocation}. */
-export const fieldsOf = ({ kind, encryption, ...place }: StoreLocation): StoreFields => ({
-  [kind]: place,
+export const toStoreFields = ({ kind, encryption, ...settings }: StoreLocation): StoreFields => ({
+  [kind]: settings,
   ...present({ encryption }),
 });
 
@@ -48,7 +48,7 @@ export const locationName = (location: StoreLocation): string => {
 };
 
 /** The {@link locationName} for API fields, or undefined if they do not specify exactly one store. */
-export const nameIn = (fields: StoreFields): string | undefined => {
+export const locationNameFromFields = (fields: StoreFields): string | undefined => {
   const location = readLocation(fields);
   return location.kind === 'unclear' ? undefined : locationName(location);
 };

@@ -3,35 +3,35 @@
  * `scale` rule then adds the new members, and `removeOldMembers` removes the old ones.
  */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { hasConsent, hasOldMembers, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
+import { hasOldMembers, isTakeoverConfirmed, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { isListed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { listedIncarnation, unknownMembersIn } from '../cluster/unknown-members.ts';
+import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
 import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
-import { check } from './checks.ts';
+import { checkTakeover } from './checks.ts';
 
-const beginning = (clusterID: string, oldMembers: readonly EtcdMember[]): Step => ({
+const beginTakeoverStep = (clusterID: string, oldMembers: readonly EtcdMember[]): Step => ({
   do: 'BeginTakeover',
   clusterID,
   oldMembers: oldMembers.map(({ id, name }) => ({ id, name })),
 });
 
-const ask = (reason: 'TakeoverBlocked' | 'TakeoverConsent', message: string): Step => ({
+const manualAction = (reason: 'TakeoverBlocked' | 'TakeoverConsent', message: string): Step => ({
   do: 'AskHuman',
   reason,
   message,
 });
 
 /** Applies once the new members have been removed again because the user withdrew the confirmation. */
-const givenBack = (s: Recorded, clusterID: string): Step | undefined => {
-  if (hasConsent(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined)
+const afterRollback = (s: Recorded, clusterID: string): Step | undefined => {
+  if (isTakeoverConfirmed(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined)
     return undefined;
   // AskHuman ends planning, so clean up first, or the Pod of a removed learner would keep failing forever.
-  const cleaning = isListed(s) ? deleteLeftovers.answer(s) : undefined;
+  const cleanup = isListed(s) ? deleteLeftovers.evaluate(s) : undefined;
   const message = `the members of cluster ${clusterID} are running as they did before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
-  return cleaning ?? ask('TakeoverConsent', message);
+  return cleanup ?? manualAction('TakeoverConsent', message);
 };
 
 /** Whether one of this operator's members has joined the cluster behind the Service. */
@@ -46,25 +46,27 @@ const recordAgain = (s: Recorded): Step | undefined => {
   const clusterID = s.quorum.spec.takeover?.clusterID;
   if (!membership.known || membership.value.clusterId !== clusterID) return undefined;
   if (s.clusterID !== clusterID && !hasJoined(s)) return undefined;
-  const old = unknownMembersIn(s).filter((unknownMember) => listedIncarnation(s.observed, unknownMember) === undefined);
-  return old.length === 0 ? undefined : beginning(clusterID, old);
+  const old = findUnknownMembers(s).filter(
+    (unknownMember) => listedIncarnation(s.observed, unknownMember) === undefined,
+  );
+  return old.length === 0 ? undefined : beginTakeoverStep(clusterID, old);
 };
 
 /**
  * Whether a deleted EtcdCluster had already taken that cluster over, in which case the `bringBack` rule resumes from
  * its volumes.
  */
-const comesBack = ({ quorum: { spec, status }, observed: { retained } }: Recorded): boolean =>
+const isResuming = ({ quorum: { spec, status }, observed: { retained } }: Recorded): boolean =>
   status.returning !== undefined ||
   (retained?.known === true &&
     retained.value.some(({ of }) => of !== undefined && of.clusterID === spec.takeover?.clusterID));
 
 export const takeOver: Rule<Recorded> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { spec, status } = s.quorum;
-    if (status.takingOver !== undefined) return givenBack(s, status.takingOver.clusterID);
+    if (status.takingOver !== undefined) return afterRollback(s, status.takingOver.clusterID);
     if (spec.takeover === undefined || !mayHaveOldMembers(s.quorum)) return undefined;
-    if (comesBack(s)) return undefined;
+    if (isResuming(s)) return undefined;
     const own = allPods(s).length + allVolumes(s).length;
     if (own + s.occupied.length > 0) {
       const again = recordAgain(s);
@@ -73,16 +75,17 @@ export const takeOver: Rule<Recorded> = {
     if (hasJoined(s) && s.observed.membership.known) {
       const { clusterId } = s.observed.membership.value;
       const message = `a new member has already joined cluster ${clusterId}. To continue, set spec.takeover.clusterID to "${clusterId}"`;
-      return ask('TakeoverConsent', message);
+      return manualAction('TakeoverConsent', message);
     }
     // The formCluster rule cleans up after an earlier bootstrap attempt.
     if (own > 0 && s.observed.membership.known) return undefined;
-    if (spec.replicas === 0) return ask('TakeoverBlocked', 'replicas is 0: set it to the number of new members');
-    const checked = check(s);
-    if (checked.is === 'blocked') return ask('TakeoverBlocked', checked.why);
+    if (spec.replicas === 0)
+      return manualAction('TakeoverBlocked', 'replicas is 0: set it to the number of new members');
+    const checked = checkTakeover(s);
+    if (checked.is === 'blocked') return manualAction('TakeoverBlocked', checked.why);
     const { clusterId: clusterID, members } = checked.membership;
     if (s.clusterID !== undefined && s.clusterID !== clusterID) {
-      return ask(
+      return manualAction(
         'TakeoverBlocked',
         `Service ${oldService(s.quorum, s.observed.cluster)} points to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
       );
@@ -90,11 +93,11 @@ export const takeOver: Rule<Recorded> = {
     if (spec.takeover.clusterID !== clusterID) {
       const names = members.map(({ name }) => name).join(', ');
       const given = spec.takeover.clusterID === undefined ? '' : ` instead of "${spec.takeover.clusterID}"`;
-      return ask(
+      return manualAction(
         'TakeoverConsent',
         `cluster ${clusterID} can be taken over (etcd ${checked.versions}, members ${names}). To confirm, set spec.takeover.clusterID to "${clusterID}"${given}`,
       );
     }
-    return beginning(clusterID, members);
+    return beginTakeoverStep(clusterID, members);
   },
 };

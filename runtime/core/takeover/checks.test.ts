@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { answer, parseObserved } from '../../../test/scenarios/notation.ts';
+import { buildEtcdStatus, parseObserved } from '../../../test/scenarios/notation.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedAuth, ObservedOldMember, ObservedOldPeer } from '../cluster/observed.ts';
 import { classify, isRecorded } from '../cluster/state.ts';
-import { check } from './checks.ts';
+import { checkTakeover } from './checks.ts';
 
 const ids = ['a1', 'b1', 'c1'];
 
-const place = (id: string, change: Partial<EtcdMemberStatus> = {}): ObservedOldMember => ({
+const endpoint = (id: string, change: Partial<EtcdMemberStatus> = {}): ObservedOldMember => ({
   name: `mydb-${id}`,
   ip: `10.0.0.${ids.indexOf(id)}`,
-  etcd: known({ ...answer({ clusterId: 'beef', memberId: id, leaderId: 'a1', revision: 9n }), ...change }),
+  etcd: known({ ...buildEtcdStatus({ clusterId: 'beef', memberId: id, leaderId: 'a1', revision: 9n }), ...change }),
 });
 
 const entry = (id: string, change: Partial<EtcdMember> = {}): EtcdMember => ({
@@ -25,23 +25,23 @@ const entry = (id: string, change: Partial<EtcdMember> = {}): EtcdMember => ({
 });
 
 /** The check's result for a healthy three-member cluster with the given changes applied. */
-const said = (change: Partial<Observed>, spec: object = {}): string => {
+const resultFor = (change: Partial<Observed>, spec: object = {}): string => {
   const plain = parseObserved('want 3\nslot 0\nslot 1\nslot 2');
   assert.ok(plain.quorum);
   const s = classify({
     ...plain,
     quorum: { ...plain.quorum, spec: { ...plain.quorum.spec, takeover: { service: 'mydb' }, ...spec } },
     membership: known({ clusterId: 'beef', members: ids.map((id) => entry(id)) }),
-    oldMembers: known(ids.map((id) => place(id))),
+    oldMembers: known(ids.map((id) => endpoint(id))),
     oldOperators: known([]),
     ...change,
   });
   assert.ok(isRecorded(s));
-  const checked = check(s);
+  const checked = checkTakeover(s);
   return checked.is === 'ready' ? 'ready' : checked.why;
 };
 
-const places = (...some: readonly ObservedOldMember[]): Partial<Observed> => ({ oldMembers: known(some) });
+const endpoints = (...some: readonly ObservedOldMember[]): Partial<Observed> => ({ oldMembers: known(some) });
 const listing = (...members: readonly EtcdMember[]): Partial<Observed> => ({
   membership: known({ clusterId: 'beef', members: [...members] }),
 });
@@ -50,155 +50,171 @@ const listing = (...members: readonly EtcdMember[]): Partial<Observed> => ({
 const operator = (lease: string, ago: number): Partial<Observed> => ({
   oldOperators: known([{ namespace: 'etcd-system', lease, renewedAt: parseObserved('want 3').now - ago }]),
 });
-const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
+const COZYSTACK_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
 const PREDECESSOR = '1b04a718.etcd.aenix.io';
 
 const peerTls = { tls: { peer: { source: 'Secret', secretName: 'peer' } } };
 
 const withTls = listing(...ids.map((id) => entry(id, { peerURLs: [`https://mydb-${id}.mydb:2380`] })));
 
-const meeting = (peer: Partial<ObservedOldPeer>, takeover: object = {}): string =>
-  said(
+const resultForPeer = (peer: Partial<ObservedOldPeer>, takeover: object = {}): string =>
+  resultFor(
     { ...withTls, oldPeers: [{ name: 'mydb-a1', url: 'https://a:2380', nameIsMissing: known(false), ...peer }] },
     { ...peerTls, takeover },
   );
-const greeted = (distrusted: string | undefined, refuses = false) => ({ greeting: known({ distrusted, refuses }) });
+const handshake = (distrusted: string | undefined, refuses = false) => ({ greeting: known({ distrusted, refuses }) });
 const AUTO = { peerAutoTLS: true };
 
-const loggingIn = (
+const resultForLogin = (
   accepted: ObservedAuth['accepted'],
   auth?: object,
   enabled: ObservedAuth['enabled'] = known(true),
 ): string =>
-  said(
+  resultFor(
     { auth: { accepted, enabled, password: { known: true }, kept: known('missing') } },
     { auth, tls: { client: {} } },
   );
 const PASSWORD = { enabled: true, rootCredentialsSecretName: 'root' };
 
-const sized = (dbSize: bigint): string => {
+const resultForSize = (dbSize: bigint): string => {
   const volumeClaimTemplate = { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } };
   const members = parseObserved('want 3\nslot 0').members.map((one) => ({
     ...one,
     spec: { ...one.spec, volumeClaimTemplate },
   }));
-  return said({ members, ...places(place('a1'), place('b1', { dbSize }), place('c1')) });
+  return resultFor({ members, ...endpoints(endpoint('a1'), endpoint('b1', { dbSize }), endpoint('c1')) });
 };
 
 describe('the takeover check', () => {
   const table: readonly (readonly [name: string, text: string, expected: RegExp])[] = [
-    ['accepts three healthy members', said({}), /^ready$/],
+    ['accepts three healthy members', resultFor({}), /^ready$/],
     [
       'rejects a Service that cannot be read',
-      said({ oldMembers: unknown('timeout') }),
+      resultFor({ oldMembers: unknown('timeout') }),
       /cannot read .* Service mydb: timeout/,
     ],
-    ['rejects a Service without endpoints', said(places()), /set spec\.takeover\.service/],
+    ['rejects a Service without endpoints', resultFor(endpoints()), /set spec\.takeover\.service/],
     [
       'blocks while cozystack/etcd-operator runs, because it would create members for this EtcdCluster',
-      said(operator(GO_OPERATOR, 15_000)),
+      resultFor(operator(COZYSTACK_OPERATOR, 15_000)),
       /still running in namespace etcd-system .*to zero/,
     ],
-    ['ignores a stale Lease of cozystack/etcd-operator', said(operator(GO_OPERATOR, 120_000)), /^ready$/],
-    ['ignores a Lease that was renewed in the future', said(operator(GO_OPERATOR, -3_600_000)), /^ready$/],
+    ['ignores a stale Lease of cozystack/etcd-operator', resultFor(operator(COZYSTACK_OPERATOR, 120_000)), /^ready$/],
+    ['ignores a Lease that was renewed in the future', resultFor(operator(COZYSTACK_OPERATOR, -3_600_000)), /^ready$/],
     [
       'blocks while the predecessor that created the members runs',
-      said({
+      resultFor({
         ...operator(PREDECESSOR, 0),
-        ...places(...ids.map((id) => ({ ...place(id), managedBy: 'etcd-operator' }))),
+        ...endpoints(...ids.map((id) => ({ ...endpoint(id), managedBy: 'etcd-operator' }))),
       }),
       /still running/,
     ],
-    ['allows the predecessor to run for other clusters', said(operator(PREDECESSOR, 0)), /^ready$/],
+    ['allows the predecessor to run for other clusters', resultFor(operator(PREDECESSOR, 0)), /^ready$/],
     [
       'blocks if it cannot determine whether another operator runs',
-      said({ oldOperators: unknown('forbidden') }),
+      resultFor({ oldOperators: unknown('forbidden') }),
       /cannot determine whether .*forbidden/,
     ],
     [
       'rejects unreachable members',
-      said(places({ name: 'mydb-0', ip: '10.0.0.1', etcd: unknown('refused') })),
+      resultFor(endpoints({ name: 'mydb-0', ip: '10.0.0.1', etcd: unknown('refused') })),
       /no old member responds .*mydb-0: refused/,
     ],
     [
       'rejects a Service that points to two clusters',
-      said(places(place('a1'), place('b1', { clusterId: 'f00d' }))),
+      resultFor(endpoints(endpoint('a1'), endpoint('b1', { clusterId: 'f00d' }))),
       /two clusters: mydb-a1 is in beef, mydb-b1 in f00d/,
     ],
-    ['rejects a cluster without quorum', said({ membership: unknown('timeout') }), /no quorum: timeout/],
+    ['rejects a cluster without quorum', resultFor({ membership: unknown('timeout') }), /no quorum: timeout/],
     [
       'rejects a cluster with a learner',
-      said(listing(entry('a1'), entry('b1'), entry('c1', { isLearner: true }))),
+      resultFor(listing(entry('a1'), entry('b1'), entry('c1', { isLearner: true }))),
       /mydb-c1 is a learner/,
     ],
-    ['rejects a cluster with a missing member', said(places(place('a1'), place('b1'))), /mydb-c1 does not respond/],
+    [
+      'rejects a cluster with a missing member',
+      resultFor(endpoints(endpoint('a1'), endpoint('b1'))),
+      /mydb-c1 does not respond/,
+    ],
     [
       'rejects a cluster with an alarm',
-      said(places(place('a1', { errors: ['alarm:NOSPACE'] }), place('b1'), place('c1'))),
+      resultFor(endpoints(endpoint('a1', { errors: ['alarm:NOSPACE'] }), endpoint('b1'), endpoint('c1'))),
       /alarm.*NOSPACE/,
     ],
     [
       "rejects a version lower than the old members'",
-      said(places(...ids.map((id) => place(id, { version: '3.7.0' })))),
+      resultFor(endpoints(...ids.map((id) => endpoint(id, { version: '3.7.0' })))),
       /run etcd 3\.7\.0 and the spec requests 3\.6\.16/,
     ],
     [
       'rejects a member that reports no version',
-      said(places(place('a1', { version: '' }), place('b1'), place('c1'))),
+      resultFor(endpoints(endpoint('a1', { version: '' }), endpoint('b1'), endpoint('c1'))),
       /does not report its etcd version/,
     ],
     [
       'rejects a member with an invalid peer URL',
-      said(listing(entry('a1', { peerURLs: ['mydb-0'] }), entry('b1'), entry('c1'))),
+      resultFor(listing(entry('a1', { peerURLs: ['mydb-0'] }), entry('b1'), entry('c1'))),
       /not a valid URL/,
     ],
     [
       'rejects a member with a loopback peer URL',
-      said(listing(entry('a1', { peerURLs: ['http://localhost:2380'] }), entry('b1'), entry('c1'))),
+      resultFor(listing(entry('a1', { peerURLs: ['http://localhost:2380'] }), entry('b1'), entry('c1'))),
       /etcdctl member update/,
     ],
-    ['rejects peer TLS on the new members only', said({}, peerTls), /without TLS .*remove it/],
-    ['rejects peer TLS on the old members only', said(withTls), /with TLS .*same CA/],
+    ['rejects peer TLS on the new members only', resultFor({}, peerTls), /without TLS .*remove it/],
+    ['rejects peer TLS on the old members only', resultFor(withTls), /with TLS .*same CA/],
     [
       'ignores the Lease of another tenant',
-      said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'ours' } }),
+      resultFor(operator(COZYSTACK_OPERATOR, 0), { takeover: { operatorNamespace: 'ours' } }),
       /^ready$/,
     ],
     [
       'respects the Lease in the named namespace',
-      said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'etcd-system' } }),
+      resultFor(operator(COZYSTACK_OPERATOR, 0), { takeover: { operatorNamespace: 'etcd-system' } }),
       /still running/,
     ],
-    ['accepts peers with the same CA', meeting(greeted(undefined)), /^ready$/],
-    ['rejects a peer name that does not resolve', meeting({ nameIsMissing: known(true) }), /does not resolve/],
-    ['blocks if DNS does not respond', meeting({ nameIsMissing: unknown('timeout') }), /does not resolve.*timeout/],
-    ['rejects a peer that cannot be probed', meeting({ greeting: unknown('timeout') }), /cannot test .*timeout/],
-    ['rejects a peer that rejects new members', meeting(greeted('UNKNOWN', true), AUTO), /--peer-trusted-ca-file/],
-    ['rejects a peer with another CA', meeting(greeted('SELF_SIGNED')), /SELF_SIGNED.*peerAutoTLS/],
-    ['accepts auto-TLS if the spec allows it', meeting(greeted('SELF_SIGNED'), AUTO), /^ready$/],
+    ['accepts peers with the same CA', resultForPeer(handshake(undefined)), /^ready$/],
+    ['rejects a peer name that does not resolve', resultForPeer({ nameIsMissing: known(true) }), /does not resolve/],
+    [
+      'blocks if DNS does not respond',
+      resultForPeer({ nameIsMissing: unknown('timeout') }),
+      /does not resolve.*timeout/,
+    ],
+    ['rejects a peer that cannot be probed', resultForPeer({ greeting: unknown('timeout') }), /cannot test .*timeout/],
+    [
+      'rejects a peer that rejects new members',
+      resultForPeer(handshake('UNKNOWN', true), AUTO),
+      /--peer-trusted-ca-file/,
+    ],
+    ['rejects a peer with another CA', resultForPeer(handshake('SELF_SIGNED')), /SELF_SIGNED.*peerAutoTLS/],
+    ['accepts auto-TLS if the spec allows it', resultForPeer(handshake('SELF_SIGNED'), AUTO), /^ready$/],
     [
       'rejects peerAutoTLS if the certificates can be verified',
-      meeting(greeted(undefined), AUTO),
+      resultForPeer(handshake(undefined), AUTO),
       /remove spec.takeover.peerAutoTLS/,
     ],
-    ['accepts root by password', loggingIn('password', PASSWORD), /^ready$/],
-    ['accepts root by certificate', loggingIn('certificate', { enabled: true }), /^ready$/],
-    ['blocks without root access', loggingIn('none', PASSWORD), /only root may add/],
-    ['refuses to replace the root password', loggingIn('certificate', PASSWORD), /Secret root does not contain/],
+    ['accepts root by password', resultForLogin('password', PASSWORD), /^ready$/],
+    ['accepts root by certificate', resultForLogin('certificate', { enabled: true }), /^ready$/],
+    ['blocks without root access', resultForLogin('none', PASSWORD), /only root may add/],
+    ['refuses to replace the root password', resultForLogin('certificate', PASSWORD), /Secret root does not contain/],
     [
       'refuses to disable authentication',
-      loggingIn('certificate', { enabled: false }),
+      resultForLogin('certificate', { enabled: false }),
       /require authentication, but the spec does not enable it/,
     ],
-    ['refuses to enable authentication', loggingIn('password', PASSWORD, known(false)), /lock their clients out/],
+    ['refuses to enable authentication', resultForLogin('password', PASSWORD, known(false)), /lock their clients out/],
     [
       'blocks if the authentication status is unknown',
-      loggingIn('password', PASSWORD, unknown('timeout')),
+      resultForLogin('password', PASSWORD, unknown('timeout')),
       /cannot determine whether the old members require/,
     ],
-    ['rejects JWT', said(places(place('a1', { signsTokens: true }), place('b1'), place('c1'))), /--auth-token=simple/],
-    ['rejects a database larger than the quota', sized(3n << 30n), /3072 MiB.*quotaBackendBytes/],
-    ['rejects a database larger than the volume', sized(3n << 29n), /1536 MiB.*storage.size/],
+    [
+      'rejects JWT',
+      resultFor(endpoints(endpoint('a1', { signsTokens: true }), endpoint('b1'), endpoint('c1'))),
+      /--auth-token=simple/,
+    ],
+    ['rejects a database larger than the quota', resultForSize(3n << 30n), /3072 MiB.*quotaBackendBytes/],
+    ['rejects a database larger than the volume', resultForSize(3n << 29n), /1536 MiB.*storage.size/],
   ];
   for (const [name, text, expected] of table) it(name, () => assert.match(text, expected));
 });

@@ -6,12 +6,12 @@ import type { ObservedOldMember } from '../cluster/observed.ts';
 import type { Recorded } from '../cluster/state.ts';
 
 /** The leader election Leases of cozystack/etcd-operator and of its predecessor. */
-const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
+const COZYSTACK_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
 const PREDECESSOR = '1b04a718.etcd.aenix.io';
-export const OLD_OPERATOR_LEASES = [GO_OPERATOR, PREDECESSOR];
+export const OLD_OPERATOR_LEASES = [COZYSTACK_OPERATOR, PREDECESSOR];
 
 /** Both renew their Lease every two seconds, and the rest allows for clock skew. */
-const RUNS_WITHIN_MS = 60_000;
+const LEASE_FRESH_MS = 60_000;
 
 /** The predecessor manages only the clusters that it created, whose Services have this label. */
 const isOfPredecessor = ({ managedBy }: ObservedOldMember): boolean => managedBy === 'etcd-operator';
@@ -30,7 +30,7 @@ export const operatorProblem = (
   const running = counted.find(
     ({ lease, renewedAt }) =>
       // A time far in the future cannot come from a running operator, and would block every takeover forever.
-      Math.abs(now - renewedAt) < RUNS_WITHIN_MS && (lease === GO_OPERATOR || oldMembers.some(isOfPredecessor)),
+      Math.abs(now - renewedAt) < LEASE_FRESH_MS && (lease === COZYSTACK_OPERATOR || oldMembers.some(isOfPredecessor)),
   );
   return running === undefined
     ? undefined

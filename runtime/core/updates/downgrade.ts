@@ -8,7 +8,7 @@ import { isHealthyVoter, type Listed } from '../cluster/state.ts';
 import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './rollout.ts';
 
 export const downgrade: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const { quorum } = s;
     if (quorum.status.operation !== undefined) return undefined;
     const wanted = quorum.spec.version;

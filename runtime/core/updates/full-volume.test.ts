@@ -5,7 +5,7 @@ import type { Observed } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 
 /** Three members on 1Gi volumes, with `size` in the spec. The last member exited with the given output. */
-const input = (said: string, size: string): Observed => {
+const input = (output: string, size: string): Observed => {
   const observed = parseObserved(`
     formed c1
     want 3
@@ -13,7 +13,7 @@ const input = (said: string, size: string): Observed => {
     budget 2
     slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1
     slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running ready voter proven | answers c1/b1@9 leader=a1 | volume bbbbb id=b1
-    slot 2 inc=ccccc id=c1 phase=Restarting begun=ccccc | pod ccccc crashed restarts=9 message="back-off 5m0s restarting failed container=etcd" said="${said}" | volume ccccc id=c1`);
+    slot 2 inc=ccccc id=c1 phase=Restarting begun=ccccc | pod ccccc crashed restarts=9 message="back-off 5m0s restarting failed container=etcd" said="${output}" | volume ccccc id=c1`);
   return {
     ...observed,
     members: observed.members.map((member) => ({

@@ -2,7 +2,7 @@
 
 import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
-import { lastExitOf } from '../pods/exit-reasons.ts';
+import { classifyLastExit } from '../pods/exit-reasons.ts';
 import { volumesToGrow } from './volume-expansion.ts';
 
 /**
@@ -11,9 +11,10 @@ import { volumesToGrow } from './volume-expansion.ts';
  * expansion does not block them.
  */
 export const growFullVolume: Rule<Listed> = {
-  answer: (s) =>
+  evaluate: (s) =>
     s.occupied.some(
-      ({ pod }) => pod !== undefined && pod.container.state !== 'running' && lastExitOf(pod)?.reason === 'DiskFull',
+      ({ pod }) =>
+        pod !== undefined && pod.container.state !== 'running' && classifyLastExit(pod)?.reason === 'DiskFull',
     )
       ? volumesToGrow(s)
       : undefined,

@@ -6,8 +6,8 @@ import { canLead } from './drain.ts';
 
 /** A leadership transfer is an election, so the request waits until every member can vote. */
 export const moveLeaderOnRequest: Rule<Listed> = {
-  answer: (s) => {
-    const chosen = s.occupied.find((slot) => slot.member.askedToLead === true && canLead(slot));
+  evaluate: (s) => {
+    const chosen = s.occupied.find((slot) => slot.member.leadRequested === true && canLead(slot));
     if (chosen?.memberID === undefined || s.leaderID === undefined || !s.occupied.every(isHealthyVoter))
       return undefined;
     const { name, uid } = chosen.member;

@@ -8,15 +8,15 @@ const OLD = 'quay.io/coreos/etcd:v3.6.16';
 const NEW = 'quay.io/coreos/etcd:v3.6.17';
 
 /** Takes the template that the Pod runs and the current template of its EtcdMember. */
-const slot = (ordinal: number, runs: string, asked: string, deleting = false): Slot =>
+const slot = (ordinal: number, runs: string, desired: string, deleting = false): Slot =>
   ({
     memberID: `${ordinal}`,
     member: {
       name: `demo-${ordinal}`,
       ordinal,
-      templateHash: asked,
-      restartHash: asked,
-      spec: { version: asked, template: { metadata: {}, spec: { containers: [{ name: 'etcd', image: asked }] } } },
+      templateHash: desired,
+      restartHash: desired,
+      spec: { version: desired, template: { metadata: {}, spec: { containers: [{ name: 'etcd', image: desired }] } } },
     },
     pod: { name: `demo-${ordinal}-aaaaa`, templateHash: runs, restartHash: runs, deleting },
   }) as unknown as Slot;

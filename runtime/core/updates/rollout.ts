@@ -2,13 +2,13 @@
 
 import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { compareMinors, compareVersions, upgradeRefusal } from '../../../api/upgrade-path.ts';
-import { answersOfOld } from '../cluster/old-members.ts';
+import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { oldMemberStatuses } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
-import { trustOf } from '../pods/member-config.ts';
-import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
+import { desiredTrust } from '../pods/member-config.ts';
+import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
 import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
 
 /**
@@ -16,10 +16,10 @@ import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-m
  * A CA rotation therefore takes one rollout to trust both CAs and another to trust only the new one. Renewed
  * certificates need no restart.
  */
-export const trustsOthers = (s: ClusterState, slot: Slot): boolean => {
+export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
   const { pod } = slot;
   if (pod === undefined || pod.deleting || isOutdated(slot) || s.observed.certificates === undefined) return false;
-  const wanted = trustOf(s, slot);
+  const wanted = desiredTrust(s, slot);
   // The old members of a takeover, for which this member skipped peer checks, have left.
   if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
   // Mutual TLS was turned off. etcd requires client certificates until it restarts.
@@ -38,8 +38,8 @@ export const metadataToWrite = (s: ClusterState): Step | undefined => {
     const { pod, member } = slot;
     const { metadata } = member.spec.template;
     if (pod === undefined || pod.deleting || isOutdated(slot)) return [];
-    const noted = pod.templateHash === member.templateHash && pod.restartHash === member.restartHash;
-    if (noted && !changes(pod.metadata, metadata)) return [];
+    const hasCurrentHashes = pod.templateHash === member.templateHash && pod.restartHash === member.restartHash;
+    if (hasCurrentHashes && !changes(pod.metadata, metadata)) return [];
     const { labels, annotations } = metadataPatch(pod.metadata, metadata);
     const hashes = { [ANNOTATIONS.template]: member.templateHash, [ANNOTATIONS.restart]: member.restartHash };
     return [{ name: pod.name, uid: pod.uid, labels, annotations: { ...annotations, ...hashes } }];
@@ -50,8 +50,8 @@ export const metadataToWrite = (s: ClusterState): Step | undefined => {
     const lacksNamespace = volume.namespace === undefined && serving;
     if (!lacksNamespace && !changes(volume.metadata, wanted)) return [];
     const { labels, annotations } = metadataPatch(volume.metadata, wanted);
-    const note = lacksNamespace ? { [ANNOTATIONS.namespace]: s.observed.namespace } : {};
-    return [{ name: volume.name, uid: volume.uid, labels, annotations: { ...annotations, ...note } }];
+    const namespaceAnnotation = lacksNamespace ? { [ANNOTATIONS.namespace]: s.observed.namespace } : {};
+    return [{ name: volume.name, uid: volume.uid, labels, annotations: { ...annotations, ...namespaceAnnotation } }];
   });
   return pods.length + volumes.length === 0 ? undefined : { do: 'WriteMetadata', pods, volumes };
 };
@@ -63,7 +63,7 @@ export const metadataToWrite = (s: ClusterState): Step | undefined => {
 export const runningVersions = (s: ClusterState): string | undefined => {
   const versions = [
     ...s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : [])),
-    ...answersOfOld(s).flatMap(({ answer }) => (answer === undefined ? [] : [answer.version])),
+    ...oldMemberStatuses(s).flatMap(({ answer: status }) => (status === undefined ? [] : [status.version])),
   ].toSorted(compareVersions);
   const [lowest] = versions;
   const highest = versions.at(-1);
@@ -74,10 +74,10 @@ export const runningVersions = (s: ClusterState): string | undefined => {
 export const rolloutRefusal = (s: ClusterState): string | undefined => {
   const running = runningVersions(s);
   for (const { member } of s.occupied) {
-    const why = upgradeRefusal(running ?? member.status.version, member.spec.version);
+    const why = validateVersionChange(running ?? member.status.version, member.spec.version);
     if (why !== undefined) return `${member.name}: ${why}`;
   }
-  return s.quorum === undefined ? undefined : upgradeRefusal(running, s.quorum.spec.version);
+  return s.quorum === undefined ? undefined : validateVersionChange(running, s.quorum.spec.version);
 };
 
 /** The version to which etcd is being downgraded. Only members that still run the higher version report it. */
@@ -90,10 +90,10 @@ export const downgradeUnderWay = (s: ClusterState): string | undefined =>
  * another member already runs the lower version.
  */
 export const isPreparedFor = (s: ClusterState, version: string): boolean => {
-  const answers = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value] : []));
-  if (answers.length < s.occupied.length) return false;
-  const runsIt = answers.some((answer) => compareMinors(answer.version, version) <= 0);
-  return answers.every(
+  const statuses = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value] : []));
+  if (statuses.length < s.occupied.length) return false;
+  const runsIt = statuses.some((status) => compareMinors(status.version, version) <= 0);
+  return statuses.every(
     ({ version: runs, storageVersion, downgradeTarget }) =>
       compareMinors(runs, version) <= 0 ||
       (storageVersion !== undefined &&
@@ -117,11 +117,11 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
  * option has stalled a rollout, the next spec change then repairs the member. A member that is running but unresponsive
  * is left alone, because the others may need its vote.
  */
-export const outdatedIdle = (s: ClusterState): Step | undefined => {
+export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
     slot.pod !== undefined &&
     // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
-    (isOutdated(slot) || (trustsOthers(s, slot) && isFailing(slot.pod.container))) &&
+    (isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(slot.pod.container))) &&
     !slot.volatile &&
     !slot.memory &&
     slot.pod.container.state !== 'running' &&
@@ -142,18 +142,18 @@ export const outdatedIdle = (s: ClusterState): Step | undefined => {
  * order would depend on which was updated first, and `kubectl etcd plan` could not predict it.
  */
 export const nextToRoll = (s: ClusterState): Slot | undefined => {
-  const outdated = s.occupied.filter((slot) => isOutdated(slot) || trustsOthers(s, slot));
+  const outdated = s.occupied.filter((slot) => isOutdated(slot) || hasOutdatedTrust(s, slot));
   const [next] = outdated.toSorted(
     (a, b) =>
-      Number(awaitsCorrection(b)) - Number(awaitsCorrection(a)) ||
+      Number(needsRolloutToServe(b)) - Number(needsRolloutToServe(a)) ||
       Number(isLeader(s, a)) - Number(isLeader(s, b)) ||
       b.member.ordinal - a.member.ordinal,
   );
-  return next !== undefined && s.occupied.every((slot) => isAlike(slot, next)) ? next : undefined;
+  return next !== undefined && s.occupied.every((slot) => hasSameTemplate(slot, next)) ? next : undefined;
 };
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */
-const isAlike = (a: Slot, b: Slot): boolean =>
+const hasSameTemplate = (a: Slot, b: Slot): boolean =>
   a.member.spec.version === b.member.spec.version &&
   equalJson(a.member.spec.options, b.member.spec.options) &&
   equalJson(a.member.spec.template.spec, b.member.spec.template.spec);

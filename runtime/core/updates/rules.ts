@@ -5,24 +5,24 @@ import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
-import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../pods/member-predicates.ts';
-import { awaitsCorrection } from '../pods/outdated.ts';
+import { hasQuorumWithout, isRefused, isVolumeHeldByPod, refusalOf } from '../pods/member-predicates.ts';
+import { needsRolloutToServe } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import {
+  deleteStoppedOutdatedPods,
+  hasOutdatedTrust,
   isMigrating,
   isPreparedFor,
   metadataToWrite,
   nextToRoll,
-  outdatedIdle,
   rolloutRefusal,
-  trustsOthers,
 } from './rollout.ts';
 
 /** If a spec change has stopped a member, the next change repairs it without waiting for the kubelet's back-off. */
-export const remakeOutdatedPods: Rule<Bootstrapped> = { answer: outdatedIdle };
+export const remakeOutdatedPods: Rule<Bootstrapped> = { evaluate: deleteStoppedOutdatedPods };
 
 /** Writes labels and annotations in place. No Pod restarts, so this rule does not wait for unhealthy members. */
-export const writeMetadata: Rule<Listed> = { answer: metadataToWrite };
+export const writeMetadata: Rule<Listed> = { evaluate: metadataToWrite };
 
 /**
  * Transfers leadership before the leader restarts. A terminating etcd first waits about ten seconds for its open client streams and
@@ -40,11 +40,11 @@ const transferLeadership = (s: Listed, slot: Slot, restarts: ObjectName): Step |
  * Restarts a member only while all are serving, so the rollout stops if the first updated member does not come back.
  */
 export const rollOut: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
     // A Pod can be ready and labelled as a voter yet unresponsive, in which case its vote may be missing.
-    if (!s.occupied.every((slot) => isHealthyVoter(slot) && !livesOnlyIn(slot))) return undefined;
-    if (!s.occupied.every((slot) => slot.serving || awaitsCorrection(slot))) return undefined;
+    if (!s.occupied.every((slot) => isHealthyVoter(slot) && !isVolumeHeldByPod(slot))) return undefined;
+    if (!s.occupied.every((slot) => slot.serving || needsRolloutToServe(slot))) return undefined;
     const slot = nextToRoll(s);
     if (slot?.pod === undefined) return undefined;
     const refusal = rolloutRefusal(s);
@@ -59,13 +59,13 @@ export const rollOut: Rule<Listed> = {
     }
     // After a switch to in-memory storage, the next Pod would not mount the volume.
     if (!slot.volatile && !slot.memory) {
-      const why = trustsOthers(s, slot)
+      const why = hasOutdatedTrust(s, slot)
         ? `${name} restarts to update its trusted CAs`
         : `${name} restarts with its new settings`;
       const pod = named(slot.pod);
       return transferLeadership(s, slot, pod) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [pod] };
     }
-    if (s.occupied.length === 1 || !safeWithout(s, slot.memberID)) {
+    if (s.occupied.length === 1 || !hasQuorumWithout(s, slot.memberID)) {
       return {
         do: 'AskHuman',
         reason: 'RolloutHeld',
@@ -84,7 +84,7 @@ export const rollOut: Rule<Listed> = {
 
 export const waitForMembers: Rule<Listed> = {
   about: 'StartingMembers',
-  answer: (s) => {
+  evaluate: (s) => {
     const late = s.occupied.filter((slot) => !slot.serving);
     if (late.length === 0) return undefined;
     const refused = refusedToStart(s);

@@ -9,7 +9,7 @@ const EXPANSION_TIMEOUT_MS = 300_000;
 const RECHECK_MS = 15_000;
 
 /** The size in the spec, if `actual` is known to be smaller. A volume that was expanded by hand is left alone. */
-const shortOf = ({ member, volume }: Slot, actual: string | undefined): string | undefined => {
+const targetSizeIfSmaller = ({ member, volume }: Slot, actual: string | undefined): string | undefined => {
   const size = member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
   const isShort = volume?.deleting === false && size !== undefined && actual !== undefined && compare(actual, size) < 0;
   return isShort ? size : undefined;
@@ -17,17 +17,18 @@ const shortOf = ({ member, volume }: Slot, actual: string | undefined): string |
 
 export const volumesToGrow = (s: ClusterState): Step | undefined => {
   const volumes = s.occupied.flatMap((slot) => {
-    const size = shortOf(slot, slot.volume?.requested);
+    const size = targetSizeIfSmaller(slot, slot.volume?.requested);
     return size === undefined || slot.volume === undefined ? [] : [{ ...named(slot.volume), size }];
   });
   return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
 };
 
 /** Runs late, so that a StorageClass that does not support expansion does not block other rules. */
-export const growVolumes: Rule<Listed> = { answer: volumesToGrow };
+export const growVolumes: Rule<Listed> = { evaluate: volumesToGrow };
 
 const isExpanding = (slot: Slot): boolean =>
-  shortOf(slot, slot.volume?.requested) === undefined && shortOf(slot, slot.volume?.capacity) !== undefined;
+  targetSizeIfSmaller(slot, slot.volume?.requested) === undefined &&
+  targetSizeIfSmaller(slot, slot.volume?.capacity) !== undefined;
 
 /** Why the volume has not reached its requested size. Undefined if it has, or if the expansion is not overdue yet. */
 export const expansionFailure = (s: ClusterState, slot: Slot): string | undefined => {
@@ -46,7 +47,7 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
 };
 
 export const waitForVolumes: Rule<Listed> = {
-  answer: (s) => {
+  evaluate: (s) => {
     const [failure] = s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []);
     if (failure !== undefined) return { do: 'AskHuman', reason: 'VolumeNotGrown', message: failure };
     const first = s.occupied.find(isExpanding);

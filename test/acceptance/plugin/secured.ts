@@ -1,10 +1,10 @@
 /** A cluster with mutual TLS, password authentication and encrypted snapshots. */
 import { randomBytes } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { bucketIn } from '../../e2e/bucket.ts';
+import { ensureBucket } from '../../e2e/bucket.ts';
 import { etcdCluster, ready } from '../../e2e/etcd-cluster.ts';
 import { issuedBy, issuers } from '../../e2e/issuers.ts';
-import type { Place } from '../../e2e/place.ts';
+import type { TestNamespace } from '../../e2e/namespace.ts';
 
 const secret = (name: string, type: string, stringData: Record<string, string>): Secret => ({
   apiVersion: 'v1',
@@ -15,11 +15,11 @@ const secret = (name: string, type: string, stringData: Record<string, string>):
 });
 
 /** Creates the cluster `demo` and returns its secrets, which no command may print. */
-export const securedCluster = async (place: Place): Promise<readonly string[]> => {
-  const bucket = await bucketIn(place.cluster, 'backups');
+export const createSecuredCluster = async (ns: TestNamespace): Promise<readonly string[]> => {
+  const bucket = await ensureBucket(ns.cluster, 'backups');
   const password = randomBytes(8).toString('hex');
   const key = randomBytes(32).toString('base64');
-  await place.apply(
+  await ns.apply(
     ...issuers('clients'),
     ...issuers('peers'),
     bucket.secret('s3'),
@@ -34,6 +34,6 @@ export const securedCluster = async (place: Place): Promise<readonly string[]> =
       },
     }),
   );
-  await ready(place, 'demo', { deadlineMs: 480_000 });
+  await ready(ns, 'demo', { deadlineMs: 480_000 });
   return [password, key, 'PRIVATE KEY-----'];
 };

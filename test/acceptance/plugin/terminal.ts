@@ -6,64 +6,64 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { run } from '../../../scripts/lib/command.ts';
 import { bundlePlugin } from '../../../scripts/release/plugin.ts';
-import type { Place } from '../../e2e/place.ts';
+import type { TestNamespace } from '../../e2e/namespace.ts';
 
 export type Terminal = {
-  readonly folder: string;
+  readonly directory: string;
   readonly env: NodeJS.ProcessEnv;
   /** Runs a command line and returns its output and exit code. */
-  run(line: string): Promise<{ readonly said: string; readonly code: number }>;
+  run(line: string): Promise<{ readonly output: string; readonly code: number }>;
   /** Runs a command line and asserts on its output and exit code. */
-  type(line: string, says: RegExp, code?: number): Promise<void>;
+  type(line: string, expected: RegExp, code?: number): Promise<void>;
   transcript(): string;
 };
 
 /** Uses a real ServiceAccount token, because `--as` would not show how kubectl behaves with limited credentials. */
-const tokenWith = async (place: Place, role: string): Promise<string> => {
-  await place.kubectl(['create', 'serviceaccount', role]);
-  await place.kubectl([
+const createToken = async (ns: TestNamespace, role: string): Promise<string> => {
+  await ns.kubectl(['create', 'serviceaccount', role]);
+  await ns.kubectl([
     'create',
     'rolebinding',
     role,
     `--clusterrole=${role}`,
-    `--serviceaccount=${place.namespace}:${role}`,
+    `--serviceaccount=${ns.namespace}:${role}`,
   ]);
-  return (await place.kubectl(['create', 'token', role])).trim();
+  return (await ns.kubectl(['create', 'token', role])).trim();
 };
 
 /** Binds the given ClusterRole in the namespace. Without a role, the user is a cluster administrator. */
-export const openTerminal = async (place: Place, t: TestContext, role?: 'view' | 'edit'): Promise<Terminal> => {
-  const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
-  t.after(() => rm(folder, { recursive: true }));
-  await bundlePlugin(folder);
-  const config = JSON.parse(await place.kubectl(['config', 'view', '--minify', '--flatten', '-o', 'json']));
-  config.contexts[0].context.namespace = place.namespace;
-  if (role !== undefined) config.users[0].user = { token: await tokenWith(place, role) };
-  const PATH = [folder, join(process.execPath, '..'), place.cluster.env.PATH].join(':');
-  const env = { HOME: folder, KUBECONFIG: join(folder, 'config'), PATH };
+export const openTerminal = async (ns: TestNamespace, t: TestContext, role?: 'view' | 'edit'): Promise<Terminal> => {
+  const directory = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
+  t.after(() => rm(directory, { recursive: true }));
+  await bundlePlugin(directory);
+  const config = JSON.parse(await ns.kubectl(['config', 'view', '--minify', '--flatten', '-o', 'json']));
+  config.contexts[0].context.namespace = ns.namespace;
+  if (role !== undefined) config.users[0].user = { token: await createToken(ns, role) };
+  const PATH = [directory, join(process.execPath, '..'), ns.cluster.env.PATH].join(':');
+  const env = { HOME: directory, KUBECONFIG: join(directory, 'config'), PATH };
   await writeFile(env.KUBECONFIG, JSON.stringify(config));
   const blocks: string[] = [];
   const runLine: Terminal['run'] = async (line) => {
     const script = `exec 2>&1; ${line}; echo "exit $?"`;
-    const all = await run(['sh', '-c', script], { env, cwd: folder, timeoutMs: 300_000 });
+    const all = await run(['sh', '-c', script], { env, cwd: directory, timeoutMs: 300_000 });
     const end = all.lastIndexOf('exit ');
-    return { said: all.slice(0, end), code: Number(all.slice(end + 'exit '.length)) };
+    return { output: all.slice(0, end), code: Number(all.slice(end + 'exit '.length)) };
   };
   return {
-    folder,
+    directory,
     env,
     run: runLine,
-    type: async (line, says, code = 0) => {
-      const { said, code: ended } = await runLine(line);
-      console.log(`$ ${line}\n${said}exit ${ended}\n`);
+    type: async (line, expected, code = 0) => {
+      const { output, code: exitCode } = await runLine(line);
+      console.log(`$ ${line}\n${output}exit ${exitCode}\n`);
       // A subtest, so that one run reports every failing command.
       await t.test(line, () => {
-        assert.match(said, says, `${line} printed:\n${said}`);
-        assert.equal(ended, code, `${line} exited with ${ended} and printed:\n${said}`);
+        assert.match(output, expected, `${line} printed:\n${output}`);
+        assert.equal(exitCode, code, `${line} exited with ${exitCode} and printed:\n${output}`);
       });
-      blocks.push(`$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${said}`);
+      blocks.push(`$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${output}`);
     },
-    transcript: () => blocks.join('\n').replaceAll(place.namespace, 'team-a').replaceAll(folder, '/home/me'),
+    transcript: () => blocks.join('\n').replaceAll(ns.namespace, 'team-a').replaceAll(directory, '/home/me'),
   };
 };
 
@@ -73,7 +73,7 @@ const TRANSCRIPTS = join(import.meta.dirname, 'transcripts');
  * Compares the session with a recorded transcript. Times and names vary between runs, so only commands and exit codes
  * are compared. Set `UPDATE_TRANSCRIPTS=1` to record it again.
  */
-export const assertInPage = async (name: string, terminal: Terminal): Promise<void> => {
+export const assertMatchesTranscript = async (name: string, terminal: Terminal): Promise<void> => {
   const path = join(TRANSCRIPTS, name);
   if (process.env.UPDATE_TRANSCRIPTS === '1') await writeFile(path, terminal.transcript());
   else assert.deepEqual((await readFile(path, 'utf8')).match(/^\$ .*/gm), terminal.transcript().match(/^\$ .*/gm));

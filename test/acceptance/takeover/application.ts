@@ -5,17 +5,17 @@ import { availableParallelism, loadavg } from 'node:os';
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { addressURL, PORTS } from '../../../api/names.ts';
+import { EtcdChannel } from '../../../runtime/adapters/etcd/channel.ts';
 import { createMemberClient } from '../../../runtime/adapters/etcd/member-client.ts';
-import { Wire } from '../../../runtime/adapters/etcd/wire.ts';
 import type { EtcdEndpoint, EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
-import { membersBehind } from '../../e2e/client.ts';
+import { watchReadyEndpoints } from '../../e2e/client.ts';
 import { eventually, notYet } from '../../e2e/eventually.ts';
-import type { Place } from '../../e2e/place.ts';
-import { type SecurelyWritten, secureTraffic, type Way } from '../../e2e/secure-traffic.ts';
+import type { TestNamespace } from '../../e2e/namespace.ts';
+import { type SecureWriteStats, secureTraffic, type Transport } from '../../e2e/secure-traffic.ts';
 
 const MEGABYTES = Number(process.env.ETCD_OPERATOR_TAKEOVER_MB ?? 10);
 const KEYS = Math.max(450, MEGABYTES * 4);
-const AT_ONCE = 16;
+const CONCURRENCY = 16;
 const SLOW = { deadlineMs: 60_000 };
 
 /**
@@ -28,19 +28,19 @@ export const isBusy = (loadavg()[0] ?? 0) > 3 * availableParallelism();
  * The timeout of each write attempt. During a leadership transfer, etcd drops forwarded writes without responding, so
  * the writer waits this long. On a busy machine, the shorter timeout would not be enough to connect.
  */
-const tryMs = isBusy ? 2_000 : 600;
+const attemptTimeoutMs = isBusy ? 2_000 : 600;
 
-export const endpointAt = (ip: string, tls: Way): EtcdEndpoint => ({
+export const endpointAt = (ip: string, tls: Transport): EtcdEndpoint => ({
   url: addressURL(tls === undefined ? 'http' : 'https', ip, PORTS.client),
   tls,
 });
 
-export const asking = async <T>(
+export const withClient = async <T>(
   endpoint: EtcdEndpoint,
-  question: (client: EtcdMemberClient) => Promise<T>,
+  request: (client: EtcdMemberClient) => Promise<T>,
 ): Promise<T> => {
   const client = createMemberClient(endpoint);
-  return question(client).finally(() => client.close());
+  return request(client).finally(() => client.close());
 };
 
 const fill = async (client: EtcdMemberClient): Promise<void> => {
@@ -50,25 +50,25 @@ const fill = async (client: EtcdMemberClient): Promise<void> => {
     for (let n = next++; n < KEYS; n = next++)
       await eventually(`key ${n} is written`, () => client.put(`fill/${n}`, value, SLOW));
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, write));
+  await Promise.all(Array.from({ length: CONCURRENCY }, write));
 };
 
 /** Records the revision of each event. If its member stops, it resumes on another one, as etcd client libraries do. */
-const watcher = (
+const startWatcher = (
   anyMember: () => EtcdEndpoint,
   from: number,
 ): AsyncDisposable & { readonly revisions: readonly number[] } => {
   const revisions: number[] = [];
   let stopped = false;
   let leave = (): void => undefined;
-  const atOneMember = async (): Promise<void> => {
-    const wire = new Wire(anyMember());
+  const watchOneMember = async (): Promise<void> => {
+    const wire = new EtcdChannel(anyMember());
     const stream = await wire.watchClient.watch();
-    const note = ({ events }: { events: { kv: { mod_revision: string } }[] }) =>
+    const record = ({ events }: { events: { kv: { mod_revision: string } }[] }) =>
       revisions.push(...events.map(({ kv }) => Number(kv.mod_revision)));
     await new Promise<void>((resolve) => {
       leave = () => resolve();
-      stream.on('data', note).on('error', leave).on('end', leave);
+      stream.on('data', record).on('error', leave).on('end', leave);
       const start_revision = (revisions.at(-1) ?? from) + 1;
       stream.write({ create_request: { key: Buffer.from([0]), range_end: Buffer.from([0]), start_revision } });
     });
@@ -77,7 +77,7 @@ const watcher = (
   };
   const run = async (): Promise<void> => {
     for (; !stopped; await pause(100))
-      await eventually('the watch is connected to a member', atOneMember).catch(() => undefined);
+      await eventually('the watch is connected to a member', watchOneMember).catch(() => undefined);
   };
   const running = run();
   const stop = (): Promise<void> => {
@@ -89,21 +89,21 @@ const watcher = (
 };
 
 export type Application = AsyncDisposable & {
-  sofar(): SecurelyWritten;
+  sofar(): SecureWriteStats;
   /**
    * Stops writing, then asserts that the cluster has these members and every key, and that the watcher saw each write
    * exactly once.
    */
-  verify(t: TestContext, cluster: { readonly clusterID: string; readonly members: RegExp }): Promise<SecurelyWritten>;
+  verify(t: TestContext, cluster: { readonly clusterID: string; readonly members: RegExp }): Promise<SecureWriteStats>;
 };
 
 /** Asserts that all members have the same data, and returns its revision. */
-const sameEverywhere = async (
+const assertConsistent = async (
   endpoints: readonly EtcdEndpoint[],
   { clusterID, members }: Parameters<Application['verify']>[1],
   keys: number,
 ): Promise<number> => {
-  const ask = async (client: EtcdMemberClient) => {
+  const inspect = async (client: EtcdMemberClient) => {
     const list = await client.memberList({ linearizable: true }, SLOW);
     assert.equal(list.clusterId, clusterID);
     assert.equal(list.members.length, endpoints.length);
@@ -113,42 +113,42 @@ const sameEverywhere = async (
     return { revision, hash: (await client.hashKv(revision, SLOW)).hash };
   };
   assert.equal(endpoints.length, 3);
-  const answers = await Promise.all(endpoints.map((endpoint) => asking(endpoint, ask)));
-  for (const answer of answers) assert.deepEqual(answer, answers[0]);
-  return Number(answers[0]?.revision);
+  const responses = await Promise.all(endpoints.map((endpoint) => withClient(endpoint, inspect)));
+  for (const response of responses) assert.deepEqual(response, responses[0]);
+  return Number(responses[0]?.revision);
 };
 
 /** Starts the application, which connects through the Service `<cluster>-client`. */
-export const application = async (place: Place, cluster: string, way: Way): Promise<Application> => {
-  await using made = new AsyncDisposableStack();
-  const open = made.use(await membersBehind(place, cluster));
+export const startApplication = async (ns: TestNamespace, cluster: string, way: Transport): Promise<Application> => {
+  await using stack = new AsyncDisposableStack();
+  const open = stack.use(await watchReadyEndpoints(ns, cluster));
   const all = (): EtcdEndpoint[] => open.members().map(({ ip }) => endpointAt(ip, way));
   const any = (): EtcdEndpoint => all()[randomInt(all().length || 1)] ?? notYet('the Service has no endpoints');
-  await asking(await eventually('a member is serving', any), fill);
+  await withClient(await eventually('a member is serving', any), fill);
   const { revision, dbSize } = await eventually('a member has all keys', () =>
-    asking(any(), (client) => client.get('fill/0').then(() => client.status())),
+    withClient(any(), (client) => client.get('fill/0').then(() => client.status())),
   );
   const from = Number(revision);
-  const { revisions } = made.use(watcher(any, from));
-  const writes = made.use(
-    await secureTraffic(place, cluster, {
-      ways: async () => [way],
+  const { revisions } = stack.use(startWatcher(any, from));
+  const writes = stack.use(
+    await secureTraffic(ns, cluster, {
+      transports: async () => [way],
       everyMs: 50,
-      tryMs,
+      tryMs: attemptTimeoutMs,
       fresh: false,
       prefix: 'written',
     }),
   );
-  const running = made.move();
+  const running = stack.move();
   return {
-    sofar: writes.sofar,
+    sofar: writes.stats,
     [Symbol.asyncDispose]: () => running.disposeAsync(),
     verify: async (t, expected) => {
       const written = await writes.stop();
       t.diagnostic(`${dbSize / 1_000_000n} MB, load ${loadavg()[1]?.toFixed(1)}, writes: ${JSON.stringify(written)}`);
       assert.deepEqual(written.lost, []);
       const last = await eventually('all members have the same data', () =>
-        sameEverywhere(all(), expected, KEYS + written.acknowledged),
+        assertConsistent(all(), expected, KEYS + written.acknowledged),
       );
       await eventually('the watcher has seen the last write', () => assert.equal(revisions.at(-1), last));
       assert.deepEqual(

@@ -7,16 +7,16 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_VERSION } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { clusterIn, condition, etcdCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
-import { inNamespace } from '../place.ts';
+import { condition, etcdCluster, getCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
+import { inNamespace } from '../namespace.ts';
 
 const baseline = join(import.meta.dirname, '../../../deploy/policy/baseline.yaml');
 
 test(
   'a cluster keeps its policy values and reports the missing policies when all are deleted, even after an edit',
-  inNamespace('unpolicied', async (place) => {
+  inNamespace('unpolicied', async (ns) => {
     const spec = { mode: 'Enforce', defaults: { priorityClassName: 'house', nodeSelector: {} } };
-    const policy = { apiVersion: API_VERSION, kind: 'EtcdPolicy', metadata: { name: place.namespace }, spec };
+    const policy = { apiVersion: API_VERSION, kind: 'EtcdPolicy', metadata: { name: ns.namespace }, spec };
     const priority = {
       apiVersion: 'scheduling.k8s.io/v1',
       kind: 'PriorityClass',
@@ -24,25 +24,25 @@ test(
       value: 1,
     };
     try {
-      await place.apply(priority as unknown as KubeObject, policy as unknown as KubeObject);
-      await place.apply(etcdCluster('demo', { replicas: 1 }));
-      await ready(place, 'demo');
-      const pods = await podsOf(place, 'demo');
+      await ns.apply(priority as unknown as KubeObject, policy as unknown as KubeObject);
+      await ns.apply(etcdCluster('demo', { replicas: 1 }));
+      await ready(ns, 'demo');
+      const pods = await podsOf(ns, 'demo');
       assert.equal(pods[0]?.spec?.priorityClassName, 'house');
 
-      await place.kubectl(['delete', 'etcdpolicies', '--all']);
-      const missing = await condition(() => clusterIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyMissing' });
+      await ns.kubectl(['delete', 'etcdpolicies', '--all']);
+      const missing = await condition(() => getCluster(ns, 'demo'), 'PolicyCompliant', { reason: 'PolicyMissing' });
       assert.match(
         missing.message ?? '',
-        new RegExp(`keeps the values that it received from these policies: ${place.namespace}`),
+        new RegExp(`keeps the values that it received from these policies: ${ns.namespace}`),
       );
-      await place.apply(etcdCluster('demo', { replicas: 1, additionalMetadata: { labels: { edited: 'true' } } }));
-      await ready(place, 'demo');
-      assert.deepEqual(uidsOf(await podsOf(place, 'demo')), uidsOf(pods), 'no member restarted');
+      await ns.apply(etcdCluster('demo', { replicas: 1, additionalMetadata: { labels: { edited: 'true' } } }));
+      await ready(ns, 'demo');
+      assert.deepEqual(uidsOf(await podsOf(ns, 'demo')), uidsOf(pods), 'no member restarted');
     } finally {
-      await place.kubectl(['delete', 'etcdpolicy', place.namespace, '--ignore-not-found']);
-      await place.kubectl(['delete', 'priorityclass', 'house', '--ignore-not-found']);
-      await place.kubectl(['apply', '--server-side', '--force-conflicts', '-f', baseline]);
+      await ns.kubectl(['delete', 'etcdpolicy', ns.namespace, '--ignore-not-found']);
+      await ns.kubectl(['delete', 'priorityclass', 'house', '--ignore-not-found']);
+      await ns.kubectl(['apply', '--server-side', '--force-conflicts', '-f', baseline]);
     }
   }),
 );

@@ -17,20 +17,20 @@ import { API_VERSION } from '../../../api/names.ts';
 import { isSeedPod } from '../../../runtime/core/restore/seeding.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { put, read } from '../client.ts';
-import { etcdCluster, podOf, podsOf, quorumIn, ready, said, volumesOf } from '../etcd-cluster.ts';
+import { startDedicatedStore } from '../dedicated-store.ts';
+import { etcdCluster, formatCondition, getQuorum, podOf, podsOf, ready, volumesOf } from '../etcd-cluster.ts';
+import { evacuateNode, waitForNode } from '../evacuate-node.ts';
 import { eventually, notYet } from '../eventually.ts';
-import { oneCluster, reachable } from '../identity.ts';
-import { random, rounds } from '../kill-chance.ts';
+import { assertSingleCluster, reachable } from '../identity.ts';
 import { killPods } from '../kill-pods.ts';
-import { ownStore } from '../own-store.ts';
-import { allKinds, connected, inNamespace, type Place } from '../place.ts';
-import { nodeIsBack, quietNode } from '../quiet-node.ts';
+import { random, rounds } from '../kill-settings.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { agentImage, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../runtime.ts';
 
 const connection = await connected();
 const { cluster, kube } = connection;
 const { faults, s3 } = cluster;
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 /**
  * The controller takes half a second to start, or several seconds on a busy machine. If it is always killed too early,
  * it does its work during the final wait.
@@ -44,43 +44,43 @@ type Victim = 'runtime' | 'pods' | 'store';
 const VICTIMS: readonly Victim[] = ['runtime', 'runtime', 'pods', 'store'];
 
 /** Kills several times at random intervals, then waits until `done`. Returns what was killed and when. */
-const underFire = async (
-  strike: (victim: Victim) => Promise<number>,
+const withRandomKills = async (
+  killVictim: (victim: Victim) => Promise<number>,
   done: () => Promise<boolean>,
 ): Promise<string> => {
-  const told: string[] = [];
+  const summary: string[] = [];
   for (let kill = 0; kill < KILLS; kill++) {
     const life = Math.round(MIN_LIFE_MS + random() * (MAX_LIFE_MS - MIN_LIFE_MS));
     await pause(life);
     if (await done()) break;
     const victim = VICTIMS[Math.floor(random() * VICTIMS.length)] ?? 'runtime';
-    const killed = await strike(victim);
-    told.push(`${killed} ${victim} after ${life} ms`);
+    const killed = await killVictim(victim);
+    summary.push(`${killed} ${victim} after ${life} ms`);
   }
   await eventually('the operation has finished', async () => void ((await done()) || notYet('it is still running')), {
-    deadlineMs: PATIENCE_MS,
+    deadlineMs: TIMEOUT_MS,
   });
-  return told.join(', ');
+  return summary.join(', ');
 };
 
 /** The snapshot, restore test and seed Pods. */
-const beganByRuntime = async (place: Place) =>
-  (await place.list(allKinds.pods)).filter(
+const agentPods = async (ns: TestNamespace) =>
+  (await ns.list(allKinds.pods)).filter(
     ({ metadata }) => isSeedPod(metadata) || metadata.labels?.['batch.kubernetes.io/job-name'] !== undefined,
   );
 
-const snapshotOf = async (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
-  (await place.get(allKinds.etcdsnapshots, name))?.status ?? {};
-const restoreOf = async (place: Place, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
-  (await place.get(allKinds.etcdrestores, name))?.status ?? {};
+const snapshotOf = async (ns: TestNamespace, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
+  (await ns.get(allKinds.etcdsnapshots, name))?.status ?? {};
+const restoreOf = async (ns: TestNamespace, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
+  (await ns.get(allKinds.etcdrestores, name))?.status ?? {};
 
 /** Asserts that every member has all `keys` and that no seed Pod remains. */
-const holds = async (place: Place, name: string, keys: ReadonlyMap<string, string>): Promise<void> => {
-  for (const pod of reachable(await podsOf(place, name))) {
-    for (const [key, value] of keys) assert.equal(await read(place, pod, key), value, `${key} on ${pod.name}`);
+const assertHasKeys = async (ns: TestNamespace, name: string, keys: ReadonlyMap<string, string>): Promise<void> => {
+  for (const pod of reachable(await podsOf(ns, name))) {
+    for (const [key, value] of keys) assert.equal(await read(ns, pod, key), value, `${key} on ${pod.name}`);
   }
   assert.deepEqual(
-    (await podsOf(place, name)).filter(({ metadata }) => isSeedPod(metadata)).map(({ metadata }) => metadata.name),
+    (await podsOf(ns, name)).filter(({ metadata }) => isSeedPod(metadata)).map(({ metadata }) => metadata.name),
     [],
   );
 };
@@ -90,39 +90,39 @@ const skip = faults === undefined || s3 === undefined ? 'needs the local cluster
 describe('restores with random kills', { skip }, () => {
   test(
     'resume after each kill, and restart on another node when the node with the new volume is lost',
-    inNamespace('restore-kills', async (place, t) => {
+    inNamespace('restore-kills', async (ns, t) => {
       assert.ok(faults);
-      const away = await quietNode(connection);
+      const away = await evacuateNode(connection);
       const others = (await kube.list(resources.nodes)).items
         .map(({ metadata }) => metadata.name)
         .filter((node) => node !== away);
-      const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
+      const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       try {
-        const kubeconfig = await runtimeKubeconfig(cluster, folder);
+        const kubeconfig = await runtimeKubeconfig(cluster, directory);
         await withoutRuntime(cluster, async () => {
-          const logFile = join(folder, 'runtime.log');
+          const logFile = join(directory, 'runtime.log');
           const runtime = await hostRuntime(cluster, {
             logFile,
             kubeconfig,
-            clusters: `${place.namespace}/*`,
+            clusters: `${ns.namespace}/*`,
             agentImage: await agentImage(cluster),
           });
           try {
             // The store and the source cluster must not run on the node that the test will stop.
             await cluster.kubectl(['cordon', away]);
-            const store = await ownStore(place, s3?.hostEndpoint ?? '');
-            await place.apply(etcdCluster('source', { replicas: 1 }));
-            await ready(place, 'source', { deadlineMs: PATIENCE_MS });
+            const store = await startDedicatedStore(ns, s3?.hostEndpoint ?? '');
+            await ns.apply(etcdCluster('source', { replicas: 1 }));
+            await ready(ns, 'source', { deadlineMs: TIMEOUT_MS });
             await cluster.kubectl(['uncordon', away]);
-            const [member] = reachable([await podOf(place, 'source-0')]);
+            const [member] = reachable([await podOf(ns, 'source-0')]);
             assert.ok(member !== undefined);
             const keys = new Map(
               Array.from({ length: 4 }, (_, n) => [`key-${n}`, randomBytes(600_000).toString('base64')]),
             );
-            for (const [key, value] of keys) await put(place, member, key, value);
+            for (const [key, value] of keys) await put(ns, member, key, value);
 
-            const strike = async (victim: Victim): Promise<number> => {
-              if (victim === 'pods') return killPods(place, await beganByRuntime(place));
+            const killVictim = async (victim: Victim): Promise<number> => {
+              if (victim === 'pods') return killPods(ns, await agentPods(ns));
               await (victim === 'store' ? store.kill() : runtime.kill());
               return 1;
             };
@@ -136,12 +136,13 @@ describe('restores with random kills', { skip }, () => {
                 metadata: { name },
                 spec: { clusterRef: { name: 'source' }, destination: { s3: store.location } },
               };
-              await place.apply(snapshot);
-              const ended = async () => ['Complete', 'Failed'].includes((await snapshotOf(place, name)).phase ?? '');
-              t.diagnostic(`snapshot: ${await underFire(strike, ended)}`);
-              const { phase, artifact, conditions } = await snapshotOf(place, name);
+              await ns.apply(snapshot);
+              const isSnapshotDone = async () =>
+                ['Complete', 'Failed'].includes((await snapshotOf(ns, name)).phase ?? '');
+              t.diagnostic(`snapshot: ${await withRandomKills(killVictim, isSnapshotDone)}`);
+              const { phase, artifact, conditions } = await snapshotOf(ns, name);
               assert.equal(phase, 'Complete', JSON.stringify(conditions));
-              await store.serves();
+              await store.waitUntilReady();
               const objects = store.open();
               const stored = await Array.fromAsync(objects.list(''), ({ key }) => key);
               objects.close();
@@ -150,92 +151,95 @@ describe('restores with random kills', { skip }, () => {
 
               const copy = `copy-${round}`;
               source = { s3: { ...store.location, key: (artifact?.uri ?? '').replace(/^s3:\/\/[^/]*\//, '') } };
-              await place.apply(etcdCluster(copy, { replicas: 1, bootstrap: { restore: { source } } }));
-              const restored = async () => (await quorumIn(place, copy)).status?.restored !== undefined;
-              t.diagnostic(`restore: ${await underFire(strike, restored)}`);
-              await ready(place, copy, { deadlineMs: PATIENCE_MS });
-              await holds(place, copy, keys);
+              await ns.apply(etcdCluster(copy, { replicas: 1, bootstrap: { restore: { source } } }));
+              const restored = async () => (await getQuorum(ns, copy)).status?.restored !== undefined;
+              t.diagnostic(`restore: ${await withRandomKills(killVictim, restored)}`);
+              await ready(ns, copy, { deadlineMs: TIMEOUT_MS });
+              await assertHasKeys(ns, copy, keys);
 
-              const [restoredMember] = reachable(await podsOf(place, copy));
+              const [restoredMember] = reachable(await podsOf(ns, copy));
               assert.ok(restoredMember !== undefined);
-              await put(place, restoredMember, 'key-0', 'a mistake');
-              const before = await oneCluster(place, copy, 1);
+              await put(ns, restoredMember, 'key-0', 'a mistake');
+              const before = await assertSingleCluster(ns, copy, 1);
               const back: EtcdRestore = {
                 apiVersion: API_VERSION,
                 kind: 'EtcdRestore',
                 metadata: { name },
                 spec: { clusterRef: { name: copy }, source, clusterID: before.clusterID, acceptDataLoss: true },
               };
-              await place.apply(back);
-              const over = async () => ['Complete', 'Failed'].includes((await restoreOf(place, name)).phase ?? '');
-              t.diagnostic(`restore in place: ${await underFire(strike, over)}`);
-              const inPlace = await restoreOf(place, name);
+              await ns.apply(back);
+              const isRestoreDone = async () =>
+                ['Complete', 'Failed'].includes((await restoreOf(ns, name)).phase ?? '');
+              t.diagnostic(`restore in place: ${await withRandomKills(killVictim, isRestoreDone)}`);
+              const inPlace = await restoreOf(ns, name);
               assert.equal(inPlace.phase, 'Complete', JSON.stringify(inPlace.conditions));
-              await ready(place, copy, { deadlineMs: PATIENCE_MS });
-              assert.equal((await oneCluster(place, copy, 1)).clusterID, inPlace.after?.clusterID);
-              await holds(place, copy, keys);
-              await place.kubectl(['delete', 'etcdcluster', copy, '--wait=false']);
+              await ready(ns, copy, { deadlineMs: TIMEOUT_MS });
+              assert.equal((await assertSingleCluster(ns, copy, 1)).clusterID, inPlace.after?.clusterID);
+              await assertHasKeys(ns, copy, keys);
+              await ns.kubectl(['delete', 'etcdcluster', copy, '--wait=false']);
             }
 
             // With the store down, seeding cannot finish before the node stops. Cordoning the other nodes forces the
             // Pod onto it.
-            await place.kubectl(['scale', 'deployment/store', '--replicas=0']);
+            await ns.kubectl(['scale', 'deployment/store', '--replicas=0']);
             await cluster.kubectl(['cordon', ...others]);
-            await place.apply(etcdCluster('moved', { replicas: 1, bootstrap: { restore: { source } } }));
+            await ns.apply(etcdCluster('moved', { replicas: 1, bootstrap: { restore: { source } } }));
             await eventually(
               `a volume is being seeded on ${away}`,
               async () => {
-                const [pod] = await podsOf(place, 'moved');
-                const [volume] = await volumesOf(place, 'moved');
+                const [pod] = await podsOf(ns, 'moved');
+                const [volume] = await volumesOf(ns, 'moved');
                 if (pod?.spec?.nodeName !== away || volume?.status?.phase !== 'Bound')
                   notYet(`${volume?.status?.phase}`);
               },
               { deadlineMs: 120_000 },
             );
-            const [given] = await volumesOf(place, 'moved');
+            const [given] = await volumesOf(ns, 'moved');
             await cluster.kubectl(['uncordon', ...others]);
             await faults.stopNode(away, 'programs');
             try {
               const began = performance.now();
               await kube.delete({ resource: resources.nodes, name: away });
-              await place.kubectl(['scale', 'deployment/store', '--replicas=1']);
-              await ready(place, 'moved', { deadlineMs: PATIENCE_MS });
+              await ns.kubectl(['scale', 'deployment/store', '--replicas=1']);
+              await ready(ns, 'moved', { deadlineMs: TIMEOUT_MS });
               t.diagnostic(
                 `restored on another node ${Math.round(performance.now() - began)} ms after the node was deleted`,
               );
-              const [pod] = reachable(await podsOf(place, 'moved'));
+              const [pod] = reachable(await podsOf(ns, 'moved'));
               assert.ok(pod !== undefined);
-              assert.notEqual((await podOf(place, 'moved-0')).spec?.nodeName, away);
+              assert.notEqual((await podOf(ns, 'moved-0')).spec?.nodeName, away);
             } finally {
               await faults.startNode(away);
             }
-            await nodeIsBack(connection, away);
+            await waitForNode(connection, away);
             await eventually(
               'the abandoned volume is deleted',
               async () => {
-                const left = await volumesOf(place, 'moved');
+                const left = await volumesOf(ns, 'moved');
                 if (left.length !== 1 || left[0]?.metadata.uid === given?.metadata.uid)
                   notYet(`${left.length} volumes`);
               },
               { deadlineMs: 120_000 },
             );
-            await holds(place, 'moved', keys);
+            await assertHasKeys(ns, 'moved', keys);
             t.diagnostic(`the controller was started ${runtime.starts()} times`);
           } catch (error) {
             const log = await readFile(logFile, 'utf8');
             const why = error instanceof Error ? error.message : String(error);
-            const told = await quorumIn(place, 'moved').then(
-              (quorum) => said(quorum, 'Available'),
+            const summary = await getQuorum(ns, 'moved').then(
+              (quorum) => formatCondition(quorum, 'Available'),
               () => '',
             );
-            throw new Error(`${why}\n${told}\nlog of the killed controller:\n${log.slice(-6_000)}`, { cause: error });
+            throw new Error(`${why}\n${summary}\nlog of the killed controller:\n${log.slice(-6_000)}`, {
+              cause: error,
+            });
           } finally {
             await runtime.stop();
           }
         });
       } finally {
         await cluster.kubectl(['uncordon', away, ...others]);
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       }
     }),
   );

@@ -10,23 +10,23 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { picture, startOtlpReceiver } from '../../otlp/receiver.ts';
-import { servedThroughout, writer } from '../client.ts';
+import { formatTrace, startOtlpReceiver } from '../../otlp/receiver.ts';
+import { assertNoOutage, writer } from '../client.ts';
 import {
-  clusterIn,
   etcdCluster,
+  getCluster,
+  getQuorum,
   inMemory,
   OLDER_VERSION,
   podOf,
   podsOf,
-  quorumIn,
   ready,
   VERSION,
 } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
-import { leaderAndFollower, oneCluster, reachable, selfOf, watchMembership } from '../identity.ts';
-import { random, rounds } from '../kill-chance.ts';
-import { connected, inNamespace, type Place } from '../place.ts';
+import { assertSingleCluster, fetchMemberStatus, leaderAndFollower, reachable, watchMembership } from '../identity.ts';
+import { random, rounds } from '../kill-settings.ts';
+import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { type HostRuntime, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../runtime.ts';
 import { variant } from '../variants.ts';
 
@@ -37,14 +37,17 @@ const skip = cluster.local ? false : 'the controller needs direct access to the 
 const KILLS = 5;
 
 /** Collects all cluster IDs under which members of `name` had a leader. */
-const watchFormations = (place: Place, name: string): { observed: Map<string, string>; stop: () => Promise<void> } => {
+const watchBootstraps = (
+  ns: TestNamespace,
+  name: string,
+): { observed: Map<string, string>; stop: () => Promise<void> } => {
   const observed = new Map<string, string>();
   let stopped = false;
   const run = async (): Promise<void> => {
     while (!stopped) {
-      const pods = reachable(await podsOf(place, name).catch(() => []));
-      const selves = await Promise.all(pods.map((pod) => selfOf(place, pod, 400).catch(() => undefined)));
-      for (const self of selves)
+      const pods = reachable(await podsOf(ns, name).catch(() => []));
+      const statuses = await Promise.all(pods.map((pod) => fetchMemberStatus(ns, pod, 400).catch(() => undefined)));
+      for (const self of statuses)
         if (self !== undefined && self.leaderID !== '0') observed.set(self.clusterID, self.pod);
       await pause(150);
     }
@@ -85,19 +88,19 @@ const killAtRandom = (runtime: HostRuntime): { stop: () => Promise<readonly numb
 describe('the controller', { skip }, () => {
   test(
     `bootstraps each cluster with a single ID despite being killed at ${KILLS * rounds} random points`,
-    inNamespace('killed', async (place, t) => {
-      const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
+    inNamespace('killed', async (ns, t) => {
+      const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       try {
-        const kubeconfig = await runtimeKubeconfig(cluster, folder);
+        const kubeconfig = await runtimeKubeconfig(cluster, directory);
         await withoutRuntime(cluster, async () => {
-          const runtime = await hostRuntime(cluster, { logFile: join(folder, 'runtime.log'), kubeconfig });
+          const runtime = await hostRuntime(cluster, { logFile: join(directory, 'runtime.log'), kubeconfig });
           try {
             const waits: number[] = [];
             for (let round = 0; round < rounds; round++) {
               const names = [`disk-${round}`, `ram-${round}`];
-              const formations = names.map((name) => watchFormations(place, name));
+              const bootstraps = names.map((name) => watchBootstraps(ns, name));
               try {
-                await place.apply(etcdCluster(names[0] ?? ''), etcdCluster(names[1] ?? '', { storage: inMemory }));
+                await ns.apply(etcdCluster(names[0] ?? ''), etcdCluster(names[1] ?? '', { storage: inMemory }));
                 for (let kill = 0; kill < KILLS; kill++) {
                   // The controller takes half a second to start, so shorter waits kill it before it acts and longer
                   // ones while it acts.
@@ -107,28 +110,28 @@ describe('the controller', { skip }, () => {
                   await runtime.kill();
                 }
                 for (const [index, name] of names.entries()) {
-                  await ready(place, name, { deadlineMs: 120_000 });
-                  const { clusterID } = await oneCluster(place, name, 3);
+                  await ready(ns, name, { deadlineMs: 120_000 });
+                  const { clusterID } = await assertSingleCluster(ns, name, 3);
                   assert.deepEqual(
-                    [...(formations[index]?.observed.keys() ?? [])],
+                    [...(bootstraps[index]?.observed.keys() ?? [])],
                     [clusterID],
                     'cluster IDs that had a leader',
                   );
-                  t.diagnostic(`${name}: attempt ${(await quorumIn(place, name)).status?.bootstrap?.attempt}`);
+                  t.diagnostic(`${name}: attempt ${(await getQuorum(ns, name)).status?.bootstrap?.attempt}`);
                 }
               } finally {
-                await Promise.all(formations.map(({ stop }) => stop()));
+                await Promise.all(bootstraps.map(({ stop }) => stop()));
               }
-              await place.kubectl(['delete', 'etcdcluster', '--all', '--wait=false']);
+              await ns.kubectl(['delete', 'etcdcluster', '--all', '--wait=false']);
             }
             t.diagnostic(`killed after ${waits.join(', ')} ms; started ${runtime.starts()} times`);
             // The controller must also be able to delete a cluster whose bootstrap was interrupted.
             await eventually('all Pods are deleted', async () => {
-              const left = await podsOf(place, `disk-${rounds - 1}`);
+              const left = await podsOf(ns, `disk-${rounds - 1}`);
               if (left.length > 0) notYet(`${left.length} Pods`);
             });
           } catch (error) {
-            const log = await readFile(join(folder, 'runtime.log'), 'utf8');
+            const log = await readFile(join(directory, 'runtime.log'), 'utf8');
             const why = error instanceof Error ? error.message : String(error);
             throw new Error(`${why}\nlog of the killed controller:\n${log.slice(-6_000)}`, { cause: error });
           } finally {
@@ -136,38 +139,38 @@ describe('the controller', { skip }, () => {
           }
         });
       } finally {
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       }
     }),
   );
 
   variant(
     'loses no write and no identity when it is killed every few seconds during scaling and an upgrade',
-    inNamespace('killed-scale', async (place, t) => {
-      const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
+    inNamespace('killed-scale', async (ns, t) => {
+      const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       try {
-        const kubeconfig = await runtimeKubeconfig(cluster, folder);
+        const kubeconfig = await runtimeKubeconfig(cluster, directory);
         await withoutRuntime(cluster, async () => {
           const runtime = await hostRuntime(cluster, {
-            logFile: join(folder, 'runtime.log'),
+            logFile: join(directory, 'runtime.log'),
             kubeconfig,
-            clusters: `${place.namespace}/*`,
+            clusters: `${ns.namespace}/*`,
           });
           try {
-            await place.apply(etcdCluster('demo', { version: OLDER_VERSION }));
-            await ready(place, 'demo');
-            const before = await oneCluster(place, 'demo', 3);
-            await using membership = watchMembership(place, 'demo');
-            await using writes = await writer(place, 'demo', 20, 500);
+            await ns.apply(etcdCluster('demo', { version: OLDER_VERSION }));
+            await ready(ns, 'demo');
+            const before = await assertSingleCluster(ns, 'demo', 3);
+            await using membership = watchMembership(ns, 'demo');
+            await using writes = await writer(ns, 'demo', 20, 500);
             const killing = killAtRandom(runtime);
             try {
               for (const size of [5, 3]) {
-                await place.kubectl(['scale', 'etcdcluster/demo', `--replicas=${size}`]);
-                await ready(place, 'demo', { deadlineMs: 180_000 });
-                assert.equal((await oneCluster(place, 'demo', size)).clusterID, before.clusterID);
+                await ns.kubectl(['scale', 'etcdcluster/demo', `--replicas=${size}`]);
+                await ready(ns, 'demo', { deadlineMs: 180_000 });
+                assert.equal((await assertSingleCluster(ns, 'demo', size)).clusterID, before.clusterID);
               }
-              const kept = await oneCluster(place, 'demo', 3);
-              await place.kubectl([
+              const kept = await assertSingleCluster(ns, 'demo', 3);
+              await ns.kubectl([
                 'patch',
                 'etcdcluster/demo',
                 '--type=merge',
@@ -177,13 +180,13 @@ describe('the controller', { skip }, () => {
               await eventually(
                 `every member runs ${VERSION}`,
                 async () => {
-                  const { status } = await clusterIn(place, 'demo');
+                  const { status } = await getCluster(ns, 'demo');
                   if (status?.version !== VERSION) notYet(`${status?.version}, ${status?.members}`);
                 },
                 { deadlineMs: 180_000 },
               );
-              await ready(place, 'demo', { deadlineMs: 120_000 });
-              assert.deepEqual(await oneCluster(place, 'demo', 3), kept);
+              await ready(ns, 'demo', { deadlineMs: 120_000 });
+              assert.deepEqual(await assertSingleCluster(ns, 'demo', 3), kept);
             } finally {
               t.diagnostic(`killed after ${(await killing.stop()).join(', ')} ms`);
             }
@@ -192,53 +195,53 @@ describe('the controller', { skip }, () => {
             assert.ok(runtime.starts() > 2, `started ${runtime.starts()} times`);
             assert.deepEqual(written.lost, []);
             assert.ok(written.longestGapMs < 3_000, `clients waited ${written.longestGapMs} ms`);
-            assert.equal(membership.mostLearners(), 1, 'maximum number of concurrent learners');
+            assert.equal(membership.maxLearners(), 1, 'maximum number of concurrent learners');
             assert.deepEqual(membership.clusterIDs(), [before.clusterID]);
           } finally {
             await runtime.stop();
           }
         });
       } finally {
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       }
     }),
   );
 
   test(
     "exports a single trace under the EtcdCluster's traceparent when it is killed during a scale-up",
-    inNamespace('traced', async (place, t) => {
-      const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
+    inNamespace('traced', async (ns, t) => {
+      const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       const receiver = await startOtlpReceiver();
       const parent = { traceId: randomBytes(16).toString('hex'), spanId: randomBytes(8).toString('hex') };
       try {
-        const kubeconfig = await runtimeKubeconfig(cluster, folder);
+        const kubeconfig = await runtimeKubeconfig(cluster, directory);
         await withoutRuntime(cluster, async () => {
           const runtime = await hostRuntime(cluster, {
-            logFile: join(folder, 'runtime.log'),
+            logFile: join(directory, 'runtime.log'),
             kubeconfig,
-            clusters: `${place.namespace}/*`,
+            clusters: `${ns.namespace}/*`,
             env: { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url, OTEL_BSP_SCHEDULE_DELAY: '100' },
           });
           try {
-            await place.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
-            await ready(place, 'demo');
-            await place.kubectl([
+            await ns.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
+            await ready(ns, 'demo');
+            await ns.kubectl([
               ...['annotate', 'etcdcluster/demo'],
               `etcd-operator.cozystack.io/traceparent=00-${parent.traceId}-${parent.spanId}-01`,
             ]);
-            await place.kubectl(['scale', 'etcdcluster/demo', '--replicas=2']);
+            await ns.kubectl(['scale', 'etcdcluster/demo', '--replicas=2']);
             await eventually('the first spans have arrived', async () => {
               if (!receiver.spans.some(({ traceId }) => traceId === parent.traceId)) notYet('none');
             });
             await runtime.kill();
-            await ready(place, 'demo');
+            await ready(ns, 'demo');
           } finally {
             // The controller flushes the remaining spans on shutdown.
             await runtime.stop();
           }
         });
         const spans = receiver.spans.filter(({ traceId }) => traceId === parent.traceId);
-        t.diagnostic(`\n${picture(spans)}`);
+        t.diagnostic(`\n${formatTrace(spans)}`);
         const roots = spans.filter(({ parentSpanId }) => parentSpanId === parent.spanId);
         assert.deepEqual(
           roots.map(({ name, attributes }) => [name, attributes['etcd_operator.change.outcome']]),
@@ -248,34 +251,34 @@ describe('the controller', { skip }, () => {
           .filter(({ parentSpanId }) => parentSpanId === roots[0]?.spanId)
           .toSorted((a, b) => Number(a.startNs - b.startNs))
           .map(({ name }) => name);
-        const stations = ['BeginOperation', 'Promote', 'EndOperation'];
+        const milestones = ['BeginOperation', 'Promote', 'EndOperation'];
         assert.deepEqual(
-          steps.filter((name) => stations.includes(name)),
-          stations,
+          steps.filter((name) => milestones.includes(name)),
+          milestones,
         );
       } finally {
         await receiver.close();
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       }
     }),
   );
 
   test(
     'recreates a Pod that was deleted while it was down, with the same identity and without affecting clients',
-    inNamespace('away', async (place, t) => {
-      await place.apply(etcdCluster('demo'));
-      await ready(place, 'demo');
-      const before = await oneCluster(place, 'demo', 3);
-      const { follower } = await leaderAndFollower(place, 'demo');
-      const { metadata } = await podOf(place, follower);
-      await using writes = await writer(place, 'demo');
+    inNamespace('away', async (ns, t) => {
+      await ns.apply(etcdCluster('demo'));
+      await ready(ns, 'demo');
+      const before = await assertSingleCluster(ns, 'demo', 3);
+      const { follower } = await leaderAndFollower(ns, 'demo');
+      const { metadata } = await podOf(ns, follower);
+      await using writes = await writer(ns, 'demo');
       await withoutRuntime(cluster, async () => {
-        await place.kubectl(['delete', 'pod', metadata.name, '--timeout=60s'], { timeoutMs: 70_000 });
-        assert.equal((await podsOf(place, 'demo')).length, 2);
+        await ns.kubectl(['delete', 'pod', metadata.name, '--timeout=60s'], { timeoutMs: 70_000 });
+        assert.equal((await podsOf(ns, 'demo')).length, 2);
       });
-      await ready(place, 'demo');
-      assert.deepEqual(await oneCluster(place, 'demo', 3), before);
-      await servedThroughout(writes, t);
+      await ready(ns, 'demo');
+      assert.deepEqual(await assertSingleCluster(ns, 'demo', 3), before);
+      await assertNoOutage(writes, t);
     }),
   );
 });

@@ -16,26 +16,26 @@ import { readManifest } from '../../../runtime/agent/take-snapshot.ts';
 import { snapshotJobName } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import { keyOfManifest } from '../../../runtime/core/store/manifest.ts';
 import { put, read } from '../client.ts';
-import { clusterSelector, etcdCluster, podOf, podsOf, quorumIn, ready, VERSION } from '../etcd-cluster.ts';
+import { type DedicatedStore, startDedicatedStore } from '../dedicated-store.ts';
+import { clusterSelector, etcdCluster, getQuorum, podOf, podsOf, ready, VERSION } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
-import { oneCluster, reachable } from '../identity.ts';
-import { random, rounds } from '../kill-chance.ts';
+import { assertSingleCluster, reachable } from '../identity.ts';
 import { killPods } from '../kill-pods.ts';
-import { type OwnStore, ownStore } from '../own-store.ts';
-import { allKinds, connected, inNamespace, type Place } from '../place.ts';
+import { random, rounds } from '../kill-settings.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
 
 const { cluster } = await connected();
 /** A snapshot is stored within this time even on a busy machine, so the kills can hit any of its stages. */
-const LATEST_MS = 6_000;
+const MAX_KILL_DELAY_MS = 6_000;
 
-const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
+const waitForResult = (ns: TestNamespace, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
   eventually(
     `snapshot ${name} has finished`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
-      const said = status?.conditions?.find(({ type }) => type === 'Ready');
+      const { status } = (await ns.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
+      const readyCondition = status?.conditions?.find(({ type }) => type === 'Ready');
       if (status?.phase !== 'Complete' && status?.phase !== 'Failed') {
-        notYet(`${status?.phase}: ${said?.reason} ${said?.message}`);
+        notYet(`${status?.phase}: ${readyCondition?.reason} ${readyCondition?.message}`);
       }
       return status ?? notYet('no status');
     },
@@ -43,7 +43,7 @@ const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['st
   );
 
 /** Fetches all objects that have a manifest, as a restore does. */
-const restorable = async (store: OwnStore): Promise<Map<string, string>> => {
+const restorable = async (store: DedicatedStore): Promise<Map<string, string>> => {
   const work = await mkdtemp(join(tmpdir(), 'snapshot-kills-'));
   const objects = store.open();
   try {
@@ -68,28 +68,28 @@ describe('snapshots with random kills', {
 }, () => {
   test(
     'are stored completely or not at all, and a restore brings back every key',
-    inNamespace('kills', async (place, t) => {
-      const store = await ownStore(place, cluster.s3?.hostEndpoint ?? '');
+    inNamespace('kills', async (ns, t) => {
+      const store = await startDedicatedStore(ns, cluster.s3?.hostEndpoint ?? '');
       const snapshot = (name: string): EtcdSnapshot => ({
         apiVersion: API_VERSION,
         kind: 'EtcdSnapshot',
         metadata: { name },
         spec: { clusterRef: { name: 'source' }, destination: { s3: store.location } },
       });
-      await place.apply(etcdCluster('source', { replicas: 1 }));
-      await ready(place, 'source', { deadlineMs: 180_000 });
-      const [member] = reachable([await podOf(place, 'source-0')]);
+      await ns.apply(etcdCluster('source', { replicas: 1 }));
+      await ready(ns, 'source', { deadlineMs: 180_000 });
+      const [member] = reachable([await podOf(ns, 'source-0')]);
       assert.ok(member !== undefined);
       // Enough data for a two-part upload, so that a kill can happen between the parts.
       const values = Array.from(
         { length: 10 },
         (_, n) => [`key-${n}`, randomBytes(700_000).toString('base64')] as const,
       );
-      for (const [key, value] of values) await put(place, member, key, value);
-      const before = await oneCluster(place, 'source', 1);
+      for (const [key, value] of values) await put(ns, member, key, value);
+      const before = await assertSingleCluster(ns, 'source', 1);
 
-      await place.apply(snapshot('undisturbed'));
-      const good = await ended(place, 'undisturbed');
+      await ns.apply(snapshot('undisturbed'));
+      const good = await waitForResult(ns, 'undisturbed');
       assert.equal(good.phase, 'Complete', JSON.stringify(good.conditions));
 
       const statuses = new Map([['undisturbed', good]]);
@@ -97,16 +97,16 @@ describe('snapshots with random kills', {
         for (const victim of ['agent', 'store'] as const) {
           const name = `${victim}-${round}`;
           const job = `batch.kubernetes.io/job-name=${snapshotJobName(name)}`;
-          await place.apply(snapshot(name));
+          await ns.apply(snapshot(name));
           await eventually(`${name} has a Pod`, async () => {
-            if ((await place.list(allKinds.pods, job)).length === 0) notYet('none');
+            if ((await ns.list(allKinds.pods, job)).length === 0) notYet('none');
           });
-          const after = Math.round(random() * LATEST_MS);
+          const after = Math.round(random() * MAX_KILL_DELAY_MS);
           await pause(after);
-          if (victim === 'agent') await killPods(place, await place.list(allKinds.pods, job));
+          if (victim === 'agent') await killPods(ns, await ns.list(allKinds.pods, job));
           else await store.kill();
-          await store.serves();
-          const status = await ended(place, name);
+          await store.waitUntilReady();
+          const status = await waitForResult(ns, name);
           statuses.set(name, status);
           const { phase, artifact, conditions } = status;
           t.diagnostic(`${victim} killed after ${after} ms: ${phase} ${artifact?.uri ?? conditions?.[0]?.message}`);
@@ -114,9 +114,9 @@ describe('snapshots with random kills', {
           assert.equal(phase, 'Complete', JSON.stringify(conditions));
         }
       }
-      const there = await restorable(store);
+      const stored = await restorable(store);
       assert.deepEqual(
-        [...there].toSorted(),
+        [...stored].toSorted(),
         [...statuses.values()].map(({ artifact }) => [artifact?.uri, artifact?.checksum]).toSorted(),
         'exactly the completed snapshots are restorable',
       );
@@ -125,27 +125,27 @@ describe('snapshots with random kills', {
       for (let round = 0; round < rounds; round += 1) {
         const name = `copy-${round}`;
         const key = (good.artifact?.uri ?? '').replace(/^s3:\/\/[^/]*\//, '');
-        await place.apply(
+        await ns.apply(
           etcdCluster(name, { replicas: 1, bootstrap: { restore: { source: { s3: { ...store.location, key } } } } }),
         );
         const seed = clusterSelector(name);
         await eventually(`${name} has a Pod`, async () => {
-          if ((await place.list(allKinds.pods, seed)).length === 0) notYet('none');
+          if ((await ns.list(allKinds.pods, seed)).length === 0) notYet('none');
         });
-        const after = Math.round(random() * LATEST_MS);
+        const after = Math.round(random() * MAX_KILL_DELAY_MS);
         await pause(after);
-        const [killed] = await Promise.all([killPods(place, await place.list(allKinds.pods, seed)), store.kill()]);
-        await ready(place, name, { deadlineMs: 420_000 });
+        const [killed] = await Promise.all([killPods(ns, await ns.list(allKinds.pods, seed)), store.kill()]);
+        await ready(ns, name, { deadlineMs: 420_000 });
         t.diagnostic(`restore: ${killed} Pods and the store killed after ${after} ms`);
-        const [pod] = reachable(await podsOf(place, name));
+        const [pod] = reachable(await podsOf(ns, name));
         assert.ok(pod !== undefined);
-        for (const [key_, value] of values) assert.equal(await read(place, pod, key_), value, key_);
-        const { restored } = (await quorumIn(place, name)).status ?? {};
+        for (const [key_, value] of values) assert.equal(await read(ns, pod, key_), value, key_);
+        const { restored } = (await getQuorum(ns, name)).status ?? {};
         assert.equal(restored?.uri, good.artifact?.uri);
-        await place.kubectl(['delete', 'etcdcluster', name, '--wait=false']);
+        await ns.kubectl(['delete', 'etcdcluster', name, '--wait=false']);
       }
-      assert.deepEqual(await oneCluster(place, 'source', 1), before, 'the source cluster is unchanged');
-      for (const [key, value] of values) assert.equal(await read(place, member, key), value, key);
+      assert.deepEqual(await assertSingleCluster(ns, 'source', 1), before, 'the source cluster is unchanged');
+      for (const [key, value] of values) assert.equal(await read(ns, member, key), value, key);
     }),
   );
 });

@@ -6,22 +6,22 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { watchFrom, writer } from '../client.ts';
-import { clusterIn, condition, etcdCluster, podOf, podsOf, quorumIn, ready, volumesOf } from '../etcd-cluster.ts';
+import { condition, etcdCluster, getCluster, getQuorum, podOf, podsOf, ready, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
-import { askMember, oneCluster, reachable, selfOf } from '../identity.ts';
-import { connected, inNamespace, type Place } from '../place.ts';
+import { assertSingleCluster, callGateway, fetchMemberStatus, reachable } from '../identity.ts';
+import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { killEtcd } from '../volume.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the nodes of the local cluster';
 
-const text = (value: string): string => Buffer.from(value).toString('base64');
+const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
 
 /** The writer's keys on this member, from a serializable read that needs no quorum. */
-const keysOf = async (place: Place, pod: { name: string; ip: string }): Promise<string[]> => {
-  const { kvs = [] } = await askMember<{ kvs?: { key: string }[] }>(place, pod, '/v3/kv/range', {
-    key: text('written/'),
-    range_end: text('written0'),
+const keysOf = async (ns: TestNamespace, pod: { name: string; ip: string }): Promise<string[]> => {
+  const { kvs = [] } = await callGateway<{ kvs?: { key: string }[] }>(ns, pod, '/v3/kv/range', {
+    key: toBase64('written/'),
+    range_end: toBase64('written0'),
     keys_only: true,
     serializable: true,
   });
@@ -31,54 +31,54 @@ const keysOf = async (place: Place, pod: { name: string; ip: string }): Promise<
 describe('a cluster that has permanently lost quorum', { skip }, () => {
   test(
     "recovers all of the survivor's data after one edit",
-    inNamespace('recovery', async (place, t) => {
-      await place.apply(etcdCluster('demo'));
-      await ready(place, 'demo');
-      const before = await oneCluster(place, 'demo', 3);
-      await using writes = await writer(place, 'demo');
+    inNamespace('recovery', async (ns, t) => {
+      await ns.apply(etcdCluster('demo'));
+      await ready(ns, 'demo');
+      const before = await assertSingleCluster(ns, 'demo', 3);
+      await using writes = await writer(ns, 'demo');
       await eventually('some writes are acknowledged', () =>
-        writes.sofar().acknowledged >= 40 ? undefined : notYet(`${writes.sofar().acknowledged}`),
+        writes.stats().acknowledged >= 40 ? undefined : notYet(`${writes.stats().acknowledged}`),
       );
 
-      const [first, second] = await Promise.all([podOf(place, 'demo-0'), podOf(place, 'demo-1')]);
+      const [first, second] = await Promise.all([podOf(ns, 'demo-0'), podOf(ns, 'demo-1')]);
       const lost = [first.metadata.name, second.metadata.name];
       // Delete both at once, or the controller would start replacing the first while the second is still serving.
       await Promise.all([
-        place.kubectl(['delete', 'pvc', ...lost, '--wait=false']),
-        place.kubectl(['delete', 'pod', ...lost, '--grace-period=0', '--force']),
+        ns.kubectl(['delete', 'pvc', ...lost, '--wait=false']),
+        ns.kubectl(['delete', 'pod', ...lost, '--grace-period=0', '--force']),
       ]);
 
-      const { message = '' } = await condition(() => clusterIn(place, 'demo'), 'Available', {
+      const { message = '' } = await condition(() => getCluster(ns, 'demo'), 'Available', {
         status: 'False',
         reason: 'QuorumLost',
-        words: /survivors: demo-2 at revision .*recovery: \{/,
+        pattern: /survivors: demo-2 at revision .*recovery: \{/,
       });
       t.diagnostic(`Available: ${message}`);
-      const survivor = await podOf(place, 'demo-2');
+      const survivor = await podOf(ns, 'demo-2');
       const [alive] = reachable([survivor]);
       assert.ok(alive, 'the survivor has an address');
-      const had = await keysOf(place, alive);
-      const { revision } = await selfOf(place, alive);
+      const had = await keysOf(ns, alive);
+      const { revision } = await fetchMemberStatus(ns, alive);
       assert.ok(had.length >= 40, `${had.length} keys`);
 
       // After a restart without quorum, the survivor does not respond to clients, so only its metrics show its
       // revision.
       await killEtcd(survivor.metadata);
       await eventually('the survivor is identified from its metrics', async () => {
-        const { survivors } = (await quorumIn(place, 'demo')).status ?? {};
+        const { survivors } = (await getQuorum(ns, 'demo')).status ?? {};
         assert.deepEqual(survivors, [
           { member: 'demo-2', revision: String(revision), source: 'metrics', readable: false, learner: false },
         ]);
       });
       await throughout(2_000, async () => {
-        assert.equal((await quorumIn(place, 'demo')).status?.operation?.kind === 'RecoverQuorum', false);
-        assert.ok((await volumesOf(place, 'demo')).some(({ metadata }) => metadata.name === survivor.metadata.name));
+        assert.equal((await getQuorum(ns, 'demo')).status?.operation?.kind === 'RecoverQuorum', false);
+        assert.ok((await volumesOf(ns, 'demo')).some(({ metadata }) => metadata.name === survivor.metadata.name));
       });
 
       // Copy the line from the condition into the spec unmodified.
       const line = /recovery: \{.*\}/.exec(message)?.[0] ?? assert.fail(`no line to copy in: ${message}`);
       const started = performance.now();
-      await place.kubectl([
+      await ns.kubectl([
         'patch',
         'etcdclusters.etcd-operator.cozystack.io',
         'demo',
@@ -90,44 +90,44 @@ describe('a cluster that has permanently lost quorum', { skip }, () => {
       await eventually(
         'the recovered cluster is serving',
         async () => {
-          const status = (await clusterIn(place, 'demo')).status;
+          const status = (await getCluster(ns, 'demo')).status;
           if (status?.clusterID === before.clusterID || status?.readyMembers === 0)
             notYet(JSON.stringify(status?.conditions));
         },
         { deadlineMs: 120_000 },
       );
       t.diagnostic(`serving again ${Math.round(performance.now() - started)} ms after the edit`);
-      await ready(place, 'demo', { deadlineMs: 120_000 });
+      await ready(ns, 'demo', { deadlineMs: 120_000 });
       t.diagnostic(`three members ${Math.round(performance.now() - started)} ms after the edit`);
 
-      const after = await oneCluster(place, 'demo', 3);
+      const after = await assertSingleCluster(ns, 'demo', 3);
       assert.notEqual(after.clusterID, before.clusterID);
-      const [one] = reachable(await podsOf(place, 'demo'));
+      const [one] = reachable(await podsOf(ns, 'demo'));
       assert.ok(one);
-      const kept = new Set(await keysOf(place, one));
+      const kept = new Set(await keysOf(ns, one));
       assert.deepEqual(
         had.filter((key) => !kept.has(key)),
         [],
         "all of the survivor's keys are recovered",
       );
-      assert.ok((await selfOf(place, one)).revision > revision + 999_999_999n, 'no revision is reused');
+      assert.ok((await fetchMemberStatus(ns, one)).revision > revision + 999_999_999n, 'no revision is reused');
       assert.match(await watchFrom(one, revision), /"compact_revision":"1\d{9}"/, 'an old watch fails as compacted');
 
       // Only now does the controller delete the old volumes. The status records the recovery.
       await eventually('the volumes of the lost cluster are deleted', async () => {
-        const names = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name);
+        const names = (await volumesOf(ns, 'demo')).map(({ metadata }) => metadata.name);
         assert.deepEqual(names.toSorted(), [...after.members.keys()].toSorted());
       });
-      const [entry] = (await quorumIn(place, 'demo')).status?.recovered ?? [];
+      const [entry] = (await getQuorum(ns, 'demo')).status?.recovered ?? [];
       assert.equal(entry?.survivor, 'demo-2');
       assert.equal(entry?.lostClusterID, before.clusterID);
       assert.equal(entry?.clusterID, after.clusterID);
       assert.ok(entry?.verifiedAt !== undefined, "the members' data was verified to match first");
       // The confirmation may remain in the spec.
-      await condition(() => clusterIn(place, 'demo'), 'Accepted', { status: 'True' });
-      const { acknowledged } = writes.sofar();
+      await condition(() => getCluster(ns, 'demo'), 'Accepted', { status: 'True' });
+      const { acknowledged } = writes.stats();
       await eventually('writes succeed again', () =>
-        writes.sofar().acknowledged > acknowledged ? undefined : notYet(writes.sofar().lastError ?? ''),
+        writes.stats().acknowledged > acknowledged ? undefined : notYet(writes.stats().lastError ?? ''),
       );
     }),
   );

@@ -1,6 +1,6 @@
 /** A user who may only use etcd in one namespace, as described in docs/guides/security.md. */
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import type { Place } from '../place.ts';
+import type { TestNamespace } from '../namespace.ts';
 
 export type Tenant = {
   /** Runs kubectl in the namespace as the tenant. */
@@ -8,9 +8,9 @@ export type Tenant = {
   apply(...objects: readonly KubeObject[]): Promise<void>;
 };
 
-export const tenantOf = async (place: Place): Promise<Tenant> => {
-  const account = { kind: 'ServiceAccount', name: 'tenant', namespace: place.namespace };
-  await place.apply(
+export const createTenant = async (ns: TestNamespace): Promise<Tenant> => {
+  const account = { kind: 'ServiceAccount', name: 'tenant', namespace: ns.namespace };
+  await ns.apply(
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'tenant' } } as KubeObject,
     {
       apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -21,10 +21,7 @@ export const tenantOf = async (place: Place): Promise<Tenant> => {
     } as KubeObject,
   );
   const kubectl: Tenant['kubectl'] = (args, input) =>
-    place.kubectl(
-      [`--as=system:serviceaccount:${place.namespace}:tenant`, ...args],
-      input === undefined ? {} : { input },
-    );
+    ns.kubectl([`--as=system:serviceaccount:${ns.namespace}:tenant`, ...args], input === undefined ? {} : { input });
   return {
     kubectl,
     apply: async (...objects) => {

@@ -31,7 +31,7 @@ type Attack = {
   readonly metrics?: (response: ServerResponse) => void;
 };
 
-const answer = (...fields: readonly Buffer[]): Reply => ({ grpcStatus: 0, body: Buffer.concat([header, ...fields]) });
+const reply = (...fields: readonly Buffer[]): Reply => ({ grpcStatus: 0, body: Buffer.concat([header, ...fields]) });
 const leads = numberField(4, MEMBER);
 
 /** Sends one byte at a time, so that the response never ends and never goes idle. */
@@ -43,16 +43,16 @@ const drip = (stream: ServerHttp2Stream | ServerResponse): void => {
 /** Imitates etcd with a database that needs defragmentation, the call with the controller's longest deadline. */
 const fullDatabase = (method: string): Reply | undefined => {
   if (method === 'Defragment') return undefined;
-  if (method === 'MemberList') return answer(field(2, Buffer.concat([numberField(1, MEMBER), field(2, name)])));
-  if (method !== 'Status') return answer();
+  if (method === 'MemberList') return reply(field(2, Buffer.concat([numberField(1, MEMBER), field(2, name)])));
+  if (method !== 'Status') return reply();
   const [size, inUse, quota] = [numberField(3, 2n * TIB), numberField(9, TIB), numberField(12, 2n * TIB)];
-  return answer(field(2, '3.6.16'), size, leads, field(8, `memberID:${MEMBER} alarm:NOSPACE `), inUse, quota);
+  return reply(field(2, '3.6.16'), size, leads, field(8, `memberID:${MEMBER} alarm:NOSPACE `), inUse, quota);
 };
 
 const attacks: Readonly<Record<string, Attack>> = {
   // A regular expression that searches for the end of each of these labels would take quadratic time.
   metrics: { metrics: (response) => response.end('\netcd_server_version{'.repeat(MIB / 21)) },
-  members: { call: (method) => (method === 'Status' ? answer(leads) : answer(many(MIB, field(2, '')))) },
+  members: { call: (method) => (method === 'Status' ? reply(leads) : reply(many(MIB, field(2, '')))) },
   drip: {
     call: (_, stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
@@ -85,7 +85,7 @@ createServer(({ url }, response) => {
 
 if (call !== undefined) {
   void Stub.listen('0.0.0.0', undefined, PORTS.client).then((stub) => {
-    stub.answer = ({ path }, stream) => {
+    stub.respond = ({ path }, stream) => {
       const method = path.slice(path.lastIndexOf('/') + 1);
       console.log(method);
       return call(method, stream);

@@ -6,10 +6,10 @@ import type { Progress } from '../../../scripts/lib/progress.ts';
 import { nodeRuntimeFiles } from '../../../scripts/release/image-archive.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ensureImages } from '../../cluster/images.ts';
-import { bringImage } from '../../cluster/install.ts';
+import { loadOrPushImage } from '../../cluster/install.ts';
 import { VERSION } from '../etcd-cluster.ts';
 
-const program = async (): Promise<string> => {
+const bundleScript = async (): Promise<string> => {
   const { outputFiles } = await build({
     entryPoints: [join(import.meta.dirname, 'hostile-etcd.ts')],
     bundle: true,
@@ -25,7 +25,7 @@ const program = async (): Promise<string> => {
 
 /** Makes the image available to the nodes, and returns its repository for `spec.image.repository`. */
 export const hostileRepository = async (cluster: Cluster, progress: Progress): Promise<string> => {
-  const content = await program();
+  const content = await bundleScript();
   const digest = createHash('sha256').update(content).digest('hex').slice(0, 12);
   // The tag must be the etcd version, so the digest goes into the name. Nodes that already have this script need not
   // load it again.
@@ -42,6 +42,6 @@ export const hostileRepository = async (cluster: Cluster, progress: Progress): P
     }),
   };
   const [archive = ''] = await ensureImages([image], progress);
-  await bringImage(cluster, { name, tag, archive }, progress);
+  await loadOrPushImage(cluster, { name, tag, archive }, progress);
   return name;
 };

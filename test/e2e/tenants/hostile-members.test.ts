@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS } from '../../../api/names.ts';
 import { runtimeName, systemNamespace } from '../../../scripts/release/names.ts';
-import { etcdCluster, inMemory, memberIn, podOf, ready } from '../etcd-cluster.ts';
+import { etcdCluster, getMember, inMemory, podOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
-import { connected, inNamespace, type Place } from '../place.ts';
+import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { runtimeMetrics } from '../runtime.ts';
 import { hostileRepository } from './hostile-image.ts';
 
@@ -30,63 +30,64 @@ const MAX_WAITED = 60;
 
 const { cluster } = await connected();
 
-type Taken = { readonly seconds: number; readonly waited: number };
+type Timing = { readonly seconds: number; readonly waited: number };
 
 /**
  * Creates a single-member cluster. `waited` is the time from Crossplane creating the EtcdMember to the controller
  * creating its Pod.
  */
-const newCluster = async (place: Place, name: string): Promise<Taken> => {
+const newCluster = async (ns: TestNamespace, name: string): Promise<Timing> => {
   const began = performance.now();
-  await place.apply(etcdCluster(name, { replicas: 1, storage: inMemory }));
-  await ready(place, name, { deadlineMs: MAX_DURATION_MS, everyMs: 100 });
+  await ns.apply(etcdCluster(name, { replicas: 1, storage: inMemory }));
+  await ready(ns, name, { deadlineMs: MAX_DURATION_MS, everyMs: 100 });
   const seconds = (performance.now() - began) / 1_000;
-  const [member, pod] = [await memberIn(place, `${name}-0`), await podOf(place, `${name}-0`)];
-  const madeAt = ({ metadata }: typeof member | typeof pod): number => Date.parse(metadata.creationTimestamp ?? '');
-  return { seconds, waited: (madeAt(pod) - madeAt(member)) / 1_000 };
+  const [member, pod] = [await getMember(ns, `${name}-0`), await podOf(ns, `${name}-0`)];
+  const createdAt = ({ metadata }: typeof member | typeof pod): number => Date.parse(metadata.creationTimestamp ?? '');
+  return { seconds, waited: (createdAt(pod) - createdAt(member)) / 1_000 };
 };
 
-const said = ({ seconds, waited }: Taken): string => `${seconds.toFixed(1)} s, ${waited} s of it until it had a Pod`;
+const formatTiming = ({ seconds, waited }: Timing): string =>
+  `${seconds.toFixed(1)} s, ${waited} s of it until it had a Pod`;
 
 /** Counts the controller's requests to the hostile members, keyed by cluster and request, such as `silent-1 Status`. */
-const questions = async (place: Place): Promise<ReadonlyMap<string, number>> => {
-  const logs = await place.kubectl([
+const countRequests = async (ns: TestNamespace): Promise<ReadonlyMap<string, number>> => {
+  const logs = await ns.kubectl([
     ...['logs', '--selector', LABELS.cluster, '--prefix', '--tail=-1', '--max-log-requests=20', '--ignore-errors'],
   ]);
   const counts = new Map<string, number>();
-  for (const [, name = '', question = ''] of logs.matchAll(/^\[pod\/(\w+-\d+)-\S+\] (\w+)$/gm)) {
-    const key = `${name} ${question}`;
+  for (const [, name = '', request = ''] of logs.matchAll(/^\[pod\/(\w+-\d+)-\S+\] (\w+)$/gm)) {
+    const key = `${name} ${request}`;
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
   return counts;
 };
 
-const allAttacksRun = (place: Place): Promise<void> =>
+const allAttacksRun = (ns: TestNamespace): Promise<void> =>
   eventually(
     'the controller has called each hostile member',
     async () => {
-      const asked = await questions(place);
+      const requests = await countRequests(ns);
       const missing = Object.entries(CLUSTERS)
-        .map(([name, question]) => `${name} ${question}`)
-        .filter((one) => !asked.has(one));
+        .map(([name, request]) => `${name} ${request}`)
+        .filter((one) => !requests.has(one));
       if (missing.length > 0) notYet(`not called: ${missing.join(', ')}`);
     },
     { deadlineMs: MAX_DURATION_MS, everyMs: 1_000 },
   );
 
 /** A fingerprint that changes if a controller Pod is restarted or replaced, or loses its Lease. */
-const standing = (): Promise<string> =>
+const controllerFingerprint = (): Promise<string> =>
   cluster.kubectl([
     ...['-n', systemNamespace, 'get', 'pods,leases', '-o'],
     'jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{.spec.leaseTransitions}{"\\n"}{end}',
   ]);
 
 /** The total memory in MiB and CPU time in seconds of all controller Pods. */
-const used = async (): Promise<{ readonly memory: number; readonly processor: number }> => {
+const resourceUsage = async (): Promise<{ readonly memory: number; readonly cpu: number }> => {
   const texts = [...(await runtimeMetrics(cluster)).values()];
   const sum = (name: string): number =>
     texts.reduce((total, text) => total + Number(new RegExp(`^${name} (\\S+)`, 'm').exec(text)?.[1]), 0);
-  return { memory: sum('process_resident_memory_bytes') / 2 ** 20, processor: sum('process_cpu_seconds_total') };
+  return { memory: sum('process_resident_memory_bytes') / 2 ** 20, cpu: sum('process_cpu_seconds_total') };
 };
 
 describe('a tenant whose members are hostile', () => {
@@ -94,27 +95,27 @@ describe('a tenant whose members are hostile', () => {
     'does not delay the clusters of another tenant',
     inNamespace('honest', async (honest, t) => {
       const repository = await hostileRepository(cluster, (line) => t.diagnostic(line));
-      const before = await standing();
+      const before = await controllerFingerprint();
       assert.match(before, new RegExp(`^${runtimeName} \\d`, 'm'), 'the controller holds a Lease');
       const quiet = await newCluster(honest, 'before');
 
       await inNamespace('hostile', async (hostile) => {
         const spec = { replicas: 1, storage: inMemory, image: { repository } };
-        const [start, began] = [await used(), performance.now()];
+        const [start, began] = [await resourceUsage(), performance.now()];
         await hostile.apply(...Object.keys(CLUSTERS).map((name) => etcdCluster(name, spec)));
         await allAttacksRun(hostile);
         const held = await newCluster(honest, 'meanwhile');
-        const [end, asked] = [await used(), await questions(hostile)];
-        t.diagnostic(`a new cluster took ${said(quiet)}`);
-        t.diagnostic(`alongside hostile members it took ${said(held)}`);
+        const [end, requests] = [await resourceUsage(), await countRequests(hostile)];
+        t.diagnostic(`a new cluster took ${formatTiming(quiet)}`);
+        t.diagnostic(`alongside hostile members it took ${formatTiming(held)}`);
         t.diagnostic(
           `the controller uses ${end.memory.toFixed(0)} MiB (${start.memory.toFixed(0)} MiB before) and took ` +
-            `${(end.processor - start.processor).toFixed(1)} s of CPU time in ${((performance.now() - began) / 1_000).toFixed(1)} s`,
+            `${(end.cpu - start.cpu).toFixed(1)} s of CPU time in ${((performance.now() - began) / 1_000).toFixed(1)} s`,
         );
-        t.diagnostic(`asked: ${[...asked].map(([question, times]) => `${question} ${times}`).join(', ')}`);
+        t.diagnostic(`asked: ${[...requests].map(([request, times]) => `${request} ${times}`).join(', ')}`);
         assert.ok(held.waited < MAX_WAITED, `the other tenant's cluster waited ${held.waited} s for the controller`);
       })(t);
-      assert.equal(await standing(), before, 'a controller Pod was restarted or lost its Lease');
+      assert.equal(await controllerFingerprint(), before, 'a controller Pod was restarted or lost its Lease');
     }),
   );
 });

@@ -1,55 +1,58 @@
 /** One cluster's page: its state and the suggested actions first, then the details. */
 import { html, nothing, type TemplateResult } from 'lit-html';
-import { bytes } from '../../../../api/bytes.ts';
-import { WATCH } from '../../../advice/actions.ts';
+import { formatBytes } from '../../../../api/bytes.ts';
+import { WATCH_PURPOSE } from '../../../advice/actions.ts';
 import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
-import { changeWords, forHowLong, wordOf } from '../../../cluster/status-text.ts';
-import { ago, distance, duration, withDistances } from '../../../util/terminal.ts';
-import { isGood, type SnapshotInfo } from '../../snapshot/model.ts';
-import { PHASE_WORDS, proofWords } from '../../snapshot/text.ts';
+import { formatAgeSuffix, formatChange, memberStateLabel } from '../../../cluster/status-text.ts';
+import { ago, duration, formatRelative, withRelativeTimes } from '../../../util/terminal.ts';
+import { isUsable, type SnapshotInfo } from '../../snapshot/model.ts';
+import { formatProof, PHASE_LABELS } from '../../snapshot/text.ts';
 import type { PageEvent } from '../events.ts';
-import type { DiskTime, MemberMeasures } from '../metrics.ts';
+import type { DiskLatency, MemberMetrics } from '../metrics.ts';
 import type { ClusterPage } from '../model.ts';
 import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
-import { databaseSection } from './database.ts';
 import {
+  clusterStateLabel,
   command,
   commands,
-  mark,
   notShownSection,
-  type Shown,
+  type Renderable,
   section,
-  stateMark,
+  statusLabel,
   table,
   withDocLinks,
-} from './parts.ts';
+} from './components.ts';
+import { databaseSection } from './database.ts';
 
 const NO_VALUE = '–';
 
-const formatMessage = (message: string, now: number): string => formatTimestamps(withDistances(now, message));
+const formatMessage = (message: string, now: number): string => formatTimestamps(withRelativeTimes(now, message));
 
 const formatCause = ({ reason, message, since }: Cause, now: number): string =>
-  `${reasonTitle(reason)}${forHowLong(now, since)}: ${formatMessage(message, now)}`;
+  `${reasonTitle(reason)}${formatAgeSuffix(now, since)}: ${formatMessage(message, now)}`;
 
-const diagnosisSection = ({ explanation, editRevertedBy, status: { change } }: ClusterPage, now: number): Shown => {
+const diagnosisSection = (
+  { explanation, editRevertedBy, status: { change } }: ClusterPage,
+  now: number,
+): Renderable => {
   const { waitsFor, meaning, actions, pages, remarks, troubles } = explanation;
   const headline = waitsFor?.message ?? '';
   const otherProblems = troubles.filter(({ message }) => !headline.includes(message));
-  const fixes = actions.filter(({ purpose }) => purpose !== WATCH);
+  const fixes = actions.filter(({ purpose }) => purpose !== WATCH_PURPOSE);
   if (waitsFor === undefined && change === undefined && [...actions, ...remarks, ...otherProblems].length === 0)
     return nothing;
   return html`<section class="diagnosis">
     ${
       waitsFor === undefined
         ? nothing
-        : html`<h2>${reasonTitle(waitsFor.reason)}${forHowLong(now, waitsFor.since)} <code class="tag">${waitsFor.reason}</code></h2>
+        : html`<h2>${reasonTitle(waitsFor.reason)}${formatAgeSuffix(now, waitsFor.since)} <code class="tag">${waitsFor.reason}</code></h2>
             ${splitMessage(headline).facts.map((fact) => html`<p>${formatMessage(fact, now)}</p>`)}`
     }
     ${otherProblems.map((problem) => html`<p><strong>${problem.member}</strong> ${formatCause(problem, now)}</p>`)}
     ${remarks.map((remark) => html`<p><strong>Note</strong> ${formatCause(remark, now)}</p>`)}
-    ${change === undefined ? nothing : html`<p class="quiet">In progress: ${changeWords({ ...change, kind: reasonTitle(change.kind) }, now)}</p>`}
+    ${change === undefined ? nothing : html`<p class="quiet">In progress: ${formatChange({ ...change, kind: reasonTitle(change.kind) }, now)}</p>`}
     ${meaning === undefined ? nothing : html`<p class="quiet">${withDocLinks(meaning)}</p>`}
     ${fixes.length === 0 ? nothing : html`<h3>Suggested actions</h3>${commands(fixes)}`}
     ${fixes.length === actions.length ? nothing : html`<p class="note">This should resolve without intervention.</p>`}
@@ -64,7 +67,7 @@ const diagnosisSection = ({ explanation, editRevertedBy, status: { change } }: C
 };
 
 /** Recovery options that lose data. They stay collapsed until the user opens them. */
-const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Shown =>
+const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Renderable =>
   consents.length === 0
     ? nothing
     : html`<details>
@@ -78,19 +81,19 @@ const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Shown =>
         ${consents.map(({ says, line }) => html`<p>${says}</p>${command(line)}`)}
       </details>`;
 
-const latencyCell = (time: DiskTime | undefined): Shown => {
+const latencyCell = (time: DiskLatency | undefined): Renderable => {
   if (time === undefined) return NO_VALUE;
   const { ms, isLonger, isSlow } = time;
   const text = `${isLonger ? '>' : '≤'} ${Math.round(ms)} ms`;
-  return isSlow ? mark('warn', `${text}, slow`) : text;
+  return isSlow ? statusLabel('warn', `${text}, slow`) : text;
 };
 
 const memberState = (member: MemberStatus): TemplateResult =>
   member.serving
-    ? mark(member.problem === undefined ? 'good' : 'warn', 'serving')
-    : mark(member.problem === undefined ? 'warn' : 'bad', wordOf(member));
+    ? statusLabel(member.problem === undefined ? 'good' : 'warn', 'serving')
+    : statusLabel(member.problem === undefined ? 'warn' : 'bad', memberStateLabel(member));
 
-const memberRow = (member: MemberStatus, measures: MemberMeasures | undefined): Shown[] => [
+const memberRow = (member: MemberStatus, measures: MemberMetrics | undefined): Renderable[] => [
   html`<strong>${member.name}</strong>`,
   member.role === 'None' ? NO_VALUE : member.role.toLowerCase(),
   memberState(member),
@@ -100,7 +103,7 @@ const memberRow = (member: MemberStatus, measures: MemberMeasures | undefined): 
   latencyCell(measures?.commit),
 ];
 
-const membersSection = ({ status: { members }, measures }: ClusterPage): Shown =>
+const membersSection = ({ status: { members }, measures }: ClusterPage): Renderable =>
   members === undefined || members.length === 0
     ? nothing
     : section(
@@ -128,7 +131,7 @@ const membersSection = ({ status: { members }, measures }: ClusterPage): Shown =
           : html`<p class="quiet note">Apply lag counts committed Raft entries that a member has not applied yet. Disk latencies are the 99th percentile over up to five minutes.</p>`,
       );
 
-const eventDuration = ({ reason, durationMs }: PageEvent): Shown =>
+const eventDuration = ({ reason, durationMs }: PageEvent): Renderable =>
   durationMs === undefined
     ? nothing
     : html` <span class="quiet">${reason === undefined ? 'took' : 'repeated over'} ${duration(durationMs)}</span>`;
@@ -139,7 +142,7 @@ const eventList = (events: readonly PageEvent[]): TemplateResult => html`
       (event) => html`<li>
         <time datetime=${event.at}>${event.at.slice(0, 19).replace('T', ' ')}</time>
         <div>
-          <p title=${event.reason ?? nothing}>${event.isWarning ? mark('warn', event.title) : html`<strong>${event.title}</strong>`}${eventDuration(event)}</p>
+          <p title=${event.reason ?? nothing}>${event.isWarning ? statusLabel('warn', event.title) : html`<strong>${event.title}</strong>`}${eventDuration(event)}</p>
           ${event.detail === undefined ? nothing : html`<p class="quiet">${event.detail}</p>`}
         </div>
       </li>`,
@@ -149,7 +152,7 @@ const eventList = (events: readonly PageEvent[]): TemplateResult => html`
 
 const VISIBLE_EVENTS = 6;
 
-const timelineSection = ({ timeline }: ClusterPage): Shown => {
+const timelineSection = ({ timeline }: ClusterPage): Renderable => {
   const older = timeline.slice(VISIBLE_EVENTS);
   return section(
     'Timeline',
@@ -161,18 +164,18 @@ const timelineSection = ({ timeline }: ClusterPage): Shown => {
   );
 };
 
-const snapshotRow = (one: SnapshotInfo, now: number): Shown[] => [
+const snapshotRow = (one: SnapshotInfo, now: number): Renderable[] => [
   html`<strong>${one.name}</strong>`,
-  mark(isGood(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn', PHASE_WORDS[one.phase]),
+  statusLabel(isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn', PHASE_LABELS[one.phase]),
   ago(now, one.takenAt) ?? NO_VALUE,
-  one.sizeBytes === undefined ? NO_VALUE : bytes(one.sizeBytes),
+  one.sizeBytes === undefined ? NO_VALUE : formatBytes(one.sizeBytes),
   one.revision ?? NO_VALUE,
-  proofWords(one, now),
+  formatProof(one, now),
 ];
 
 const VISIBLE_SNAPSHOTS = 5;
 
-const backupsSection = ({ snapshots, backupActions, status: { backup } }: ClusterPage, now: number): Shown => {
+const backupsSection = ({ snapshots, backupActions, status: { backup } }: ClusterPage, now: number): Renderable => {
   if (snapshots === undefined) return nothing;
   const columns = [
     { title: 'Snapshot' },
@@ -190,12 +193,12 @@ const backupsSection = ({ snapshots, backupActions, status: { backup } }: Cluste
     older.length === 0
       ? nothing
       : html`<details><summary>${pluralize(older.length, 'older snapshot')}</summary>${table('Older snapshots', columns, older)}</details>`,
-    backup?.problem === undefined ? nothing : html`<p>${mark('warn', formatCause(backup.problem, now))}</p>`,
+    backup?.problem === undefined ? nothing : html`<p>${statusLabel('warn', formatCause(backup.problem, now))}</p>`,
     backupActions.length === 0 ? nothing : commands(backupActions),
   );
 };
 
-const certificatesSection = ({ certificates }: ClusterPage, now: number): Shown => {
+const certificatesSection = ({ certificates }: ClusterPage, now: number): Renderable => {
   const { items, firstEndsAt, problem, notShown } = certificates;
   if (items.length === 0 && notShown.length > 0) return nothing;
   return section(
@@ -216,28 +219,28 @@ const certificatesSection = ({ certificates }: ClusterPage, now: number): Shown 
             one.endsAt === undefined
               ? NO_VALUE
               : Date.parse(one.endsAt) <= now
-                ? mark('bad', distance(now, one.endsAt))
-                : distance(now, one.endsAt),
+                ? statusLabel('bad', formatRelative(now, one.endsAt))
+                : formatRelative(now, one.endsAt),
             one.renewedBy,
-            one.renewedAt === undefined ? NO_VALUE : distance(now, one.renewedAt),
-            one.problem === undefined ? one.purpose : mark('bad', formatCause(one.problem, now)),
+            one.renewedAt === undefined ? NO_VALUE : formatRelative(now, one.renewedAt),
+            one.problem === undefined ? one.purpose : statusLabel('bad', formatCause(one.problem, now)),
           ]),
         ),
     firstEndsAt === undefined
       ? nothing
-      : html`<p class="quiet note">Earliest expiry among the certificates in use: ${distance(now, firstEndsAt)}.</p>`,
-    problem === undefined ? nothing : html`<p>${mark('bad', formatCause(problem, now))}</p>`,
+      : html`<p class="quiet note">Earliest expiry among the certificates in use: ${formatRelative(now, firstEndsAt)}.</p>`,
+    problem === undefined ? nothing : html`<p>${statusLabel('bad', formatCause(problem, now))}</p>`,
   );
 };
 
-const policiesSection = ({ status: { policies } }: ClusterPage, now: number): Shown => {
+const policiesSection = ({ status: { policies } }: ClusterPage, now: number): Renderable => {
   if (policies === undefined || (policies.matched.length === 0 && policies.problem === undefined)) return nothing;
   const { matched, problem } = policies;
   return section(
     'Policies',
     problem === undefined
-      ? html`<p>${mark('good', `Compliant with ${matched.join(', ')}`)}</p>`
-      : html`<p>${mark('warn', formatCause(problem, now))}</p>`,
+      ? html`<p>${statusLabel('good', `Compliant with ${matched.join(', ')}`)}</p>`
+      : html`<p>${statusLabel('warn', formatCause(problem, now))}</p>`,
   );
 };
 
@@ -259,8 +262,8 @@ export const clusterView = (page: ClusterPage, home: string): TemplateResult => 
       <nav><a href=${home}>All clusters</a></nav>
       <h1 tabindex="-1">${status.name}</h1>
       <p class="quiet">${subtitle(page)}</p>
-      <p class="sentence" role="status">${stateMark(page.displayState)} ${status.sentence}</p>
-      ${explanation.runtimeProblem === undefined ? nothing : html`<p>${mark('bad', explanation.runtimeProblem)}</p>`}
+      <p class="sentence" role="status">${clusterStateLabel(page.displayState)} ${status.sentence}</p>
+      ${explanation.runtimeProblem === undefined ? nothing : html`<p>${statusLabel('bad', explanation.runtimeProblem)}</p>`}
     </header>
     ${diagnosisSection(page, now)} ${membersSection(page)} ${databaseSection(page, now)} ${timelineSection(page)}
     ${backupsSection(page, now)} ${certificatesSection(page, now)} ${policiesSection(page, now)} ${notShownSection(page.notShown)}

@@ -1,16 +1,16 @@
 /** The database section: current size, quota and volume, size over time, and the largest key prefixes. */
 import { html, nothing, svg, type TemplateResult } from 'lit-html';
-import { bytes } from '../../../../api/bytes.ts';
+import { formatBytes } from '../../../../api/bytes.ts';
 import { ago } from '../../../util/terminal.ts';
-import { type Chart, chartOf } from '../chart.ts';
+import { buildChart, type Chart } from '../chart.ts';
 import type { ClusterPage, Database, DatabaseSize } from '../model.ts';
 import { formatPercent } from '../words.ts';
-import { mark, type Shown, section, table } from './parts.ts';
+import { type Renderable, section, statusLabel, table } from './components.ts';
 
-const figure = (label: Shown, size: number | undefined, note: string): TemplateResult => html`
+const figure = (label: Renderable, size: number | undefined, note: string): TemplateResult => html`
   <div>
     <dt>${label}</dt>
-    <dd class=${size === undefined ? 'value dim' : 'value'}>${size === undefined ? 'unknown' : bytes(size)}</dd>
+    <dd class=${size === undefined ? 'value dim' : 'value'}>${size === undefined ? 'unknown' : formatBytes(size)}</dd>
     <dd class="quiet">${note}</dd>
   </div>
 `;
@@ -30,7 +30,7 @@ const figures = ({ sizes, reclaimableBytes, quotaBytes, volume, limitedBy }: Dat
   const volumeNote =
     volume === undefined
       ? 'No size in the EtcdMembers'
-      : [`Fits a database of ${bytes(volume.limitBytes)}`, usage(volume.limitBytes, 'of that used')]
+      : [`Fits a database of ${formatBytes(volume.limitBytes)}`, usage(volume.limitBytes, 'of that used')]
           .filter(Boolean)
           .join(', ');
   return html`<dl class="figures">
@@ -41,12 +41,12 @@ const figures = ({ sizes, reclaimableBytes, quotaBytes, volume, limitedBy }: Dat
   </dl>`;
 };
 
-const limitNote = ({ limitedBy }: Database): Shown => {
+const limitNote = ({ limitedBy }: Database): Renderable => {
   if (limitedBy === undefined) return nothing;
   return limitedBy === 'quota'
     ? html`<p class="quiet note">etcd rejects writes when the database reaches the quota, before the volume is full.</p>`
     : html`<p class="note">
-        ${mark('warn', 'The volume can fill up before the quota is reached,')} because it also holds the write-ahead log and a
+        ${statusLabel('warn', 'The volume can fill up before the quota is reached,')} because it also holds the write-ahead log and a
         second copy of the database during defragmentation. Increase the volume size or lower the quota.
       </p>`;
 };
@@ -82,20 +82,20 @@ const plot = ({ points, sizeTicks, timeTicks, limit }: Chart): TemplateResult =>
 };
 
 /** Newest first, with one sample per minute to keep the table short. */
-const sizeRows = (sizes: readonly DatabaseSize[]): Shown[][] => {
+const sizeRows = (sizes: readonly DatabaseSize[]): Renderable[][] => {
   const byMinute = Map.groupBy(sizes, ({ at, snapshot }) => snapshot ?? at.slice(0, 16));
   return [...byMinute.values()]
     .flatMap((samples) => samples.at(-1) ?? [])
     .reverse()
     .map(({ at, bytes: size, snapshot }) => [
       `${at.slice(0, 16).replace('T', ' ')} UTC`,
-      bytes(size),
+      formatBytes(size),
       snapshot ?? 'member metrics',
     ]);
 };
 
-const sizeHistory = (database: Database): Shown => {
-  const chart = chartOf(database);
+const sizeHistory = (database: Database): Renderable => {
+  const chart = buildChart(database);
   if (chart === undefined) return nothing;
   const hasSnapshots = chart.points.some(({ isSnapshot }) => isSnapshot);
   return html`
@@ -111,7 +111,7 @@ const sizeHistory = (database: Database): Shown => {
 
 const VISIBLE_PREFIXES = 5;
 
-const largestPrefixes = ({ space, snapshots }: ClusterPage, now: number): Shown => {
+const largestPrefixes = ({ space, snapshots }: ClusterPage, now: number): Renderable => {
   if (space === undefined) {
     return snapshots === undefined
       ? nothing
@@ -121,10 +121,10 @@ const largestPrefixes = ({ space, snapshots }: ClusterPage, now: number): Shown 
     { title: 'Prefix' },
     ...['Share', 'Size', 'Keys', 'Writes'].map((title) => ({ title, isNumber: true })),
   ];
-  const rows = space.prefixes.map(({ prefix, sizeBytes, keys, writes }): Shown[] => [
+  const rows = space.prefixes.map(({ prefix, sizeBytes, keys, writes }): Renderable[] => [
     prefix === '' ? 'Other keys' : html`<code class="prefix">${prefix}</code>`,
     html`<svg class="share" aria-hidden="true"><rect width="${(sizeBytes * 100) / Math.max(space.sizeBytes, 1)}%" height="100%" /></svg><span class="percent">${formatPercent(sizeBytes, space.sizeBytes) ?? '–'}</span>`,
-    bytes(sizeBytes),
+    formatBytes(sizeBytes),
     keys.toLocaleString('en'),
     writes.toLocaleString('en'),
   ]);
@@ -134,13 +134,13 @@ const largestPrefixes = ({ space, snapshots }: ClusterPage, now: number): Shown 
     ${rows.length === 0 ? nothing : table('Largest key prefixes', columns, rows.slice(0, VISIBLE_PREFIXES))}
     ${rest.length === 0 ? nothing : html`<details><summary>${rest.length} more</summary>${table('More key prefixes', columns, rest)}</details>`}
     <p class="quiet note">
-      Snapshot ${space.snapshot}, taken ${ago(now, space.takenAt) ?? 'at an unknown time'}, has ${bytes(space.sizeBytes)} of keys and
+      Snapshot ${space.snapshot}, taken ${ago(now, space.takenAt) ?? 'at an unknown time'}, has ${formatBytes(space.sizeBytes)} of keys and
       current values. Writes are counted since each key was created; old revisions use additional space until they are compacted.
     </p>
   `;
 };
 
-export const databaseSection = (page: ClusterPage, now: number): Shown => {
+export const databaseSection = (page: ClusterPage, now: number): Renderable => {
   const { database, space } = page;
   return database.sizes.length === 0 && database.volume === undefined && space === undefined
     ? nothing

@@ -11,8 +11,8 @@ import {
 } from '../list.ts';
 import type { ClusterPage } from '../model.ts';
 import { clusterView } from './cluster.ts';
+import { type Renderable, statusLabel } from './components.ts';
 import { overviewPage } from './overview.ts';
-import { mark, type Shown } from './parts.ts';
 
 const POLL_INTERVAL_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -48,7 +48,7 @@ const loadFilter = (): ListFilter => {
   }
 };
 
-type View = { readonly title: string; readonly content: () => Shown };
+type View = { readonly title: string; readonly content: () => Renderable };
 
 let filter = loadFilter();
 let current: (View & { readonly hash: string; readonly updatedAt: string }) | undefined;
@@ -58,7 +58,7 @@ const renderPage = (): void => {
   const alert =
     failure === undefined
       ? nothing
-      : html`<p role="alert">${mark('bad', failure)}${current === undefined ? nothing : ` Showing data from ${current.updatedAt}.`}</p>`;
+      : html`<p role="alert">${statusLabel('bad', failure)}${current === undefined ? nothing : ` Showing data from ${current.updatedAt}.`}</p>`;
   const footer =
     failure === undefined
       ? html`<p class="quiet">Updated at ${current?.updatedAt}. This page is read-only and refreshes every ${POLL_INTERVAL_MS / 1_000} seconds.</p>`

@@ -2,7 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { untilWords } from '../../../cluster/deleted.ts';
+import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import {
   type ClusterList,
@@ -16,13 +16,13 @@ import {
   summarize,
 } from '../list.ts';
 import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
-import { notShownSection, type Shown, stateMark } from './parts.ts';
+import { clusterStateLabel, notShownSection, type Renderable } from './components.ts';
 
 export type LinkTo = (namespace: string, name: string) => string;
 export type FilterControl = { readonly filter: ListFilter; readonly setFilter: (filter: ListFilter) => void };
 
 /** Omits the recovery options, which need the warnings on the cluster's own page. */
-const causeLine = ({ waitsFor }: ClusterRow): Shown =>
+const causeLine = ({ waitsFor }: ClusterRow): Renderable =>
   waitsFor === undefined
     ? nothing
     : html`<p class="quiet cause">${reasonTitle(waitsFor.reason)}: ${formatTimestamps(splitMessage(waitsFor.message).facts.join('; '))}</p>`;
@@ -34,7 +34,7 @@ const clusterRow = (row: ClusterRow, linkTo: LinkTo): TemplateResult => html`
       <span class="quiet">${row.namespace}</span>
     </div>
     <div class="state">
-      ${stateMark(row.displayState)}
+      ${clusterStateLabel(row.displayState)}
       <p>${row.sentence}</p>
       ${causeLine(row)}
     </div>
@@ -68,7 +68,7 @@ const filterBar = (rows: readonly ClusterRow[], { filter, setFilter }: FilterCon
   </div>`;
 };
 
-const deletedSection = ({ deleted = [] }: ClusterList, { text, group }: ListFilter): Shown => {
+const deletedSection = ({ deleted = [] }: ClusterList, { text, group }: ListFilter): Renderable => {
   const clusters = deleted.filter(
     ({ namespace, name }) => group === 'All' && matchesText(text, [`${namespace}/${name}`]),
   );
@@ -78,7 +78,7 @@ const deletedSection = ({ deleted = [] }: ClusterList, { text, group }: ListFilt
         <h2>Deleted clusters with retained volumes</h2>
         <p>To recover a cluster with its data, apply the same EtcdCluster again.</p>
         <ul>
-          ${clusters.map((cluster) => html`<li>${cluster.namespace}/${cluster.name}, retained ${untilWords(cluster)}</li>`)}
+          ${clusters.map((cluster) => html`<li>${cluster.namespace}/${cluster.name}, retained ${formatRetention(cluster)}</li>`)}
         </ul>
       </section>`;
 };

@@ -5,10 +5,10 @@ import { conditionOf } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import type { History } from '../../../e2e/history.ts';
 
-type Alarm = 'Degraded' | 'Stalled';
+type AlertCondition = 'Degraded' | 'Stalled';
 
 /** The faults that need not set `Degraded`, with the condition that they set instead. */
-const EXCEPTIONS: Readonly<Record<string, Alarm | 'none'>> = {
+const EXCEPTIONS: Readonly<Record<string, AlertCondition | 'none'>> = {
   // No check compares the data of running members.
   'A value is corrupted while the member runs': 'none',
   // The controller resolves these within seconds, and all members keep serving.
@@ -23,7 +23,7 @@ const EXCEPTIONS: Readonly<Record<string, Alarm | 'none'>> = {
   'The operator restarts during a restore': 'none',
 };
 
-const reasonsOf = ({ happenings }: History<EtcdQuorum>, type: Alarm): string[] => {
+const reasonsOf = ({ events: happenings }: History<EtcdQuorum>, type: AlertCondition): string[] => {
   const conditions = happenings
     .filter(({ object }) => object.metadata.name === 'demo')
     .map(({ object }) => conditionOf(object, type));
@@ -31,7 +31,7 @@ const reasonsOf = ({ happenings }: History<EtcdQuorum>, type: Alarm): string[] =
 };
 
 /** Returns a line with the reasons that both conditions have had. */
-export const hasAlarmed = (fault: string, history: History<EtcdQuorum>): Promise<string> =>
+export const waitForAlertCondition = (fault: string, history: History<EtcdQuorum>): Promise<string> =>
   eventually(
     'the fault has set its condition',
     () => {

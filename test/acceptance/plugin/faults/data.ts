@@ -4,198 +4,202 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
 import { MAX_REPAIRS } from '../../../../runtime/core/repair/repair-budget.ts';
 import { put, read } from '../../../e2e/client.ts';
-import { clusterSelector, edit, memberIn, podOf, quorumIn, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
+import { clusterSelector, edit, getMember, getQuorum, podOf, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../../../e2e/eventually.ts';
-import { askMember } from '../../../e2e/identity.ts';
-import type { Place } from '../../../e2e/place.ts';
+import { callGateway } from '../../../e2e/identity.ts';
+import type { TestNamespace } from '../../../e2e/namespace.ts';
 import {
   breakDatabase,
-  copyOf,
-  falsify,
+  copyDataIn,
+  copyDataOut,
+  corruptValue,
   killAfter,
-  putIn,
-  takeAway,
+  moveDataAside,
   type Volume,
   volumeOf,
 } from '../../../e2e/volume.ts';
 import {
-  AT_ONCE,
   addressOf,
+  createCluster,
+  createClusterAndPickFollower,
+  FAST_POLL,
   type Faults,
-  form,
-  NOTHING,
-  PASSES,
-  PATIENCE,
+  NO_ACTION_NEEDED,
   RECOVER,
-  reports,
+  RESOLVES_AUTOMATICALLY,
   storeSnapshot,
-  withFollower,
-} from './scene.ts';
+  TIMEOUT,
+  waitForMemberReason,
+} from './context.ts';
 
 /** Kills a member's etcd and modifies its data before it restarts. */
-const harm = async (place: Place, member: string, change: (volume: Volume) => Promise<unknown>): Promise<void> => {
-  const volume = await volumeOf(place, member);
+const tamperWithData = async (
+  ns: TestNamespace,
+  member: string,
+  change: (volume: Volume) => Promise<unknown>,
+): Promise<void> => {
+  const volume = await volumeOf(ns, member);
   await killAfter({ name: volume.incarnation }, () => change(volume));
 };
 
 const damage = ({ data }: Volume): Promise<void> => breakDatabase(data);
 
-const putInstead = (copy: string) => async (volume: Volume) => {
-  await takeAway(volume);
-  await putIn(volume, copy);
+const replaceWith = (copy: string) => async (volume: Volume) => {
+  await moveDataAside(volume);
+  await copyDataIn(volume, copy);
 };
 
 /** Copies a member's data to a directory next to its volume, which restarts its etcd. */
-const copyData = async (place: Place, member: string): Promise<string> => {
-  const copy = `${(await volumeOf(place, member)).path}.copy`;
-  await harm(place, member, (volume) => copyOf(volume, copy));
+const copyData = async (ns: TestNamespace, member: string): Promise<string> => {
+  const copy = `${(await volumeOf(ns, member)).path}.copy`;
+  await tamperWithData(ns, member, (volume) => copyDataOut(volume, copy));
   return copy;
 };
 
 /** Replaces a member's data with that of another cluster running the given version. */
-export const exchangeData = async (place: Place, member: string, version: string): Promise<void> => {
-  await form(place, { replicas: 1, version }, 'other');
+export const swapInForeignData = async (ns: TestNamespace, member: string, version: string): Promise<void> => {
+  await createCluster(ns, { replicas: 1, version }, 'other');
   // etcd writes the cluster version to its database shortly after it starts.
   await pause(5_000);
-  await harm(place, member, putInstead(await copyData(place, 'other-0')));
+  await tamperWithData(ns, member, replaceWith(await copyData(ns, 'other-0')));
 };
 
-const markOf = (member: string): string => `this-value-is-damaged-on-${member}`;
+const markerValue = (member: string): string => `this-value-is-damaged-on-${member}`;
 
-const writeMark = async (place: Place, member: string): Promise<unknown> =>
-  put(place, await addressOf(place, member), member, markOf(member));
+const writeMarker = async (ns: TestNamespace, member: string): Promise<unknown> =>
+  put(ns, await addressOf(ns, member), member, markerValue(member));
 
 /** Corrupts a value in the database file while etcd is running, after waiting for etcd to write it. */
-const falsifyMark = async (place: Place, member: string): Promise<void> => {
-  const { data } = await volumeOf(place, member);
-  await eventually(`${member} has stored its value`, () => falsify(data, markOf(member)));
+const corruptMarker = async (ns: TestNamespace, member: string): Promise<void> => {
+  const { data } = await volumeOf(ns, member);
+  await eventually(`${member} has stored its value`, () => corruptValue(data, markerValue(member)));
 };
 
-const raiseAlarm = async (place: Place, member: string): Promise<void> => {
-  const memberID = BigInt(`0x${(await memberIn(place, member)).status?.memberID}`).toString();
+const raiseAlarm = async (ns: TestNamespace, member: string): Promise<void> => {
+  const memberID = BigInt(`0x${(await getMember(ns, member)).status?.memberID}`).toString();
   const alarm = { action: 'ACTIVATE', memberID, alarm: 'CORRUPT' };
-  await askMember(place, await addressOf(place, member), '/v3/maintenance/alarm', alarm, 10_000);
+  await callGateway(ns, await addressOf(ns, member), '/v3/maintenance/alarm', alarm, 10_000);
 };
 
-const restarted = (place: Place, member: string, count: number): Promise<void> =>
+const waitForRestart = (ns: TestNamespace, member: string, count: number): Promise<void> =>
   eventually(
     `${member} has restarted and is serving`,
     async () => {
-      const { metadata, status } = await podOf(place, member);
+      const { metadata, status } = await podOf(ns, member);
       const [etcd] = status?.containerStatuses ?? [];
       if (etcd?.restartCount !== count || !etcd.ready || metadata.labels?.[LABELS.role] !== ROLE_VOTER)
         notYet(JSON.stringify(etcd?.state));
     },
-    PATIENCE,
+    TIMEOUT,
   );
 
-export const ofData: Faults = {
+export const dataFaults: Faults = {
   // Listed first because it takes longest: the operator waits five minutes between repairs.
-  'A repair does not help': async ({ place, explains }) => {
-    const { member } = await withFollower(place);
+  'A repair does not help': async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns);
     for (let repairs = 0; repairs < MAX_REPAIRS; repairs += 1) {
-      const { name } = (await podOf(place, member)).metadata;
-      await harm(place, member, takeAway);
-      const isReplaced = async () => assert.notEqual((await podOf(place, member)).metadata.name, name);
+      const { name } = (await podOf(ns, member)).metadata;
+      await tamperWithData(ns, member, moveDataAside);
+      const isReplaced = async () => assert.notEqual((await podOf(ns, member)).metadata.name, name);
       await eventually(`${member} is replaced`, isReplaced, { deadlineMs: 480_000, everyMs: 2_000 });
-      await ready(place, 'demo', PATIENCE);
+      await ready(ns, 'demo', TIMEOUT);
     }
-    await harm(place, member, takeAway);
+    await tamperWithData(ns, member, moveDataAside);
     await explains(new RegExp(`kubectl etcd retry ${member}`));
   },
-  'A volume is wiped': async ({ place, explains }) => {
-    await harm(place, (await withFollower(place)).member, takeAway);
+  'A volume is wiped': async ({ ns, expectExplanation: explains }) => {
+    await tamperWithData(ns, (await createClusterAndPickFollower(ns)).member, moveDataAside);
     await explains(/VolumeEmpty.*this should resolve automatically/s);
   },
-  'The data files are damaged': async ({ place, explains }) => {
-    await harm(place, (await withFollower(place)).member, damage);
+  'The data files are damaged': async ({ ns, expectExplanation: explains }) => {
+    await tamperWithData(ns, (await createClusterAndPickFollower(ns)).member, damage);
     await explains(/DataCorrupt.*this should resolve automatically/s);
   },
-  'Most members have damaged files': async ({ place, explains }) => {
-    await form(place);
-    await Promise.all(['demo-1', 'demo-2'].map((member) => harm(place, member, damage)));
+  'Most members have damaged files': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await Promise.all(['demo-1', 'demo-2'].map((member) => tamperWithData(ns, member, damage)));
     await explains(/Last resort, with data loss/);
     await explains(RECOVER);
   },
-  'All data is lost': async ({ place, explains }) => {
-    await form(place);
-    await storeSnapshot(place);
-    await place.kubectl(['delete', 'pvc,pods', '-l', clusterSelector('demo'), '--wait=false']);
+  'All data is lost': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await storeSnapshot(ns);
+    await ns.kubectl(['delete', 'pvc,pods', '-l', clusterSelector('demo'), '--wait=false']);
     await explains(/AllDataLost.*kubectl etcd recover demo/s);
   },
-  'No majority has the same data': async ({ place, terminal, explains }) => {
+  'No majority has the same data': async ({ ns, terminal, expectExplanation: explains }) => {
     const members = ['demo-1', 'demo-2'];
-    await form(place);
-    for (const member of members) await writeMark(place, member);
-    await storeSnapshot(place);
-    for (const member of members) await falsifyMark(place, member);
-    await raiseAlarm(place, 'demo-1');
+    await createCluster(ns);
+    for (const member of members) await writeMarker(ns, member);
+    await storeSnapshot(ns);
+    for (const member of members) await corruptMarker(ns, member);
+    await raiseAlarm(ns, 'demo-1');
     await explains(/kubectl etcd restore demo/);
 
     await terminal.type('kubectl etcd restore demo nightly --yes', /nightly/);
-    await ready(place, 'demo', PATIENCE);
+    await ready(ns, 'demo', TIMEOUT);
     for (const member of members)
-      assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
+      assert.equal(await read(ns, await addressOf(ns, member), member), markerValue(member));
   },
-  'A member starts with a corrupt value': async ({ place, explains }) => {
-    const { member } = await withFollower(place);
-    await writeMark(place, member);
-    await falsifyMark(place, member);
-    await harm(place, member, async () => undefined);
-    await reports(place, member, 'DataDiffers');
-    await explains(PASSES, AT_ONCE);
+  'A member starts with a corrupt value': async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns);
+    await writeMarker(ns, member);
+    await corruptMarker(ns, member);
+    await tamperWithData(ns, member, async () => undefined);
+    await waitForMemberReason(ns, member, 'DataDiffers');
+    await explains(RESOLVES_AUTOMATICALLY, FAST_POLL);
   },
-  'A value is corrupted while the member runs': async ({ place, explains }) => {
-    const { member } = await withFollower(place);
-    await writeMark(place, member);
-    await falsifyMark(place, member);
+  'A value is corrupted while the member runs': async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns);
+    await writeMarker(ns, member);
+    await corruptMarker(ns, member);
     await pause(15_000);
-    await explains(NOTHING);
+    await explains(NO_ACTION_NEEDED);
   },
-  'A volume belongs to another cluster or member': async ({ place, explains }) => {
-    const { member } = await withFollower(place);
-    await exchangeData(place, member, VERSION);
+  'A volume belongs to another cluster or member': async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns);
+    await swapInForeignData(ns, member, VERSION);
     await explains(new RegExp(`kubectl etcd replace ${member}.*kubectl etcd retry ${member}`, 's'));
   },
-  'A volume is an older copy': async ({ place, explains }) => {
+  'A volume is an older copy': async ({ ns, expectExplanation: explains }) => {
     // With other members it would catch up or exit with an error, but a single member silently serves its old data.
-    await form(place, { replicas: 1 });
-    const copy = await copyData(place, 'demo-0');
-    await restarted(place, 'demo-0', 1);
-    await writeMark(place, 'demo-0');
-    await storeSnapshot(place);
+    await createCluster(ns, { replicas: 1 });
+    const copy = await copyData(ns, 'demo-0');
+    await waitForRestart(ns, 'demo-0', 1);
+    await writeMarker(ns, 'demo-0');
+    await storeSnapshot(ns);
     // The operator records the revision at each start.
-    await harm(place, 'demo-0', async () => undefined);
-    await restarted(place, 'demo-0', 2);
-    await harm(place, 'demo-0', putInstead(copy));
+    await tamperWithData(ns, 'demo-0', async () => undefined);
+    await waitForRestart(ns, 'demo-0', 2);
+    await tamperWithData(ns, 'demo-0', replaceWith(copy));
     await explains(
       /^(?!.*(get nodes|delete that EtcdMember)).*RevisionTooLow.*is\s+lost,\s+recover\s+from\s+a\s+snapshot/s,
     );
-    const { clusterID } = (await quorumIn(place, 'demo')).status ?? {};
+    const { clusterID } = (await getQuorum(ns, 'demo')).status ?? {};
     await explains(/Last resort, with data loss/);
-    await edit(place, 'demo', { recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
-    await ready(place, 'demo');
-    assert.equal(await read(place, await addressOf(place, 'demo-0'), 'demo-0'), markOf('demo-0'));
+    await edit(ns, 'demo', { recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
+    await ready(ns, 'demo');
+    assert.equal(await read(ns, await addressOf(ns, 'demo-0'), 'demo-0'), markerValue('demo-0'));
   },
 };
 
 /** Faults that last only a few seconds. */
-export const briefOfData: Faults = {
-  'A volume is deleted': async ({ place, explains }) => {
-    const { pod } = await withFollower(place);
-    await place.kubectl(['delete', 'pvc', pod.name, '--wait=false']);
-    await explains(PASSES, AT_ONCE);
+export const briefDataFaults: Faults = {
+  'A volume is deleted': async ({ ns, expectExplanation: explains }) => {
+    const { pod } = await createClusterAndPickFollower(ns);
+    await ns.kubectl(['delete', 'pvc', pod.name, '--wait=false']);
+    await explains(RESOLVES_AUTOMATICALLY, FAST_POLL);
   },
-  "One member's data differs": async ({ place, explains }) => {
-    const { member } = await withFollower(place);
-    await writeMark(place, member);
-    await falsifyMark(place, member);
-    await raiseAlarm(place, member);
-    await explains(PASSES, AT_ONCE);
+  "One member's data differs": async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns);
+    await writeMarker(ns, member);
+    await corruptMarker(ns, member);
+    await raiseAlarm(ns, member);
+    await explains(RESOLVES_AUTOMATICALLY, FAST_POLL);
     // A second repair attempt would start only after a minute.
     const isRepaired = async () =>
-      assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
+      assert.equal(await read(ns, await addressOf(ns, member), member), markerValue(member));
     await eventually('the first repair has succeeded', isRepaired, { deadlineMs: 45_000 });
-    await ready(place, 'demo');
+    await ready(ns, 'demo');
   },
 };

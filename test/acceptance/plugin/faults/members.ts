@@ -4,45 +4,45 @@ import type { KubeObject } from '../../../../runtime/ports/kube.ts';
 import { fillLog, put } from '../../../e2e/client.ts';
 import { edit, etcdCluster, ready } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
-import { askMember, oneCluster } from '../../../e2e/identity.ts';
-import type { Place } from '../../../e2e/place.ts';
-import { addressOf, type Faults, form, NOTHING, PATIENCE } from './scene.ts';
+import { assertSingleCluster, callGateway } from '../../../e2e/identity.ts';
+import type { TestNamespace } from '../../../e2e/namespace.ts';
+import { addressOf, createCluster, type Faults, NO_ACTION_NEEDED, TIMEOUT } from './context.ts';
 
 /** Retries because etcd rejects a new member until all others have been connected for five seconds. */
-const addByHand = async (place: Place, host: string): Promise<unknown> => {
-  const pod = await addressOf(place, 'demo-0');
+const addMemberManually = async (ns: TestNamespace, host: string): Promise<unknown> => {
+  const pod = await addressOf(ns, 'demo-0');
   const member = { peerURLs: [`http://${host}:${PORTS.peer}`], isLearner: true };
-  return eventually('etcd adds the member', () => askMember(place, pod, '/v3/cluster/member/add', member));
+  return eventually('etcd adds the member', () => callGateway(ns, pod, '/v3/cluster/member/add', member));
 };
 
-export const ofMembers: Faults = {
-  'etcd lists an orphaned member': async ({ place, explains }) => {
-    await form(place);
-    await addByHand(place, `demo-7-abcde.demo.${place.namespace}.svc`);
-    await oneCluster(place, 'demo', 3, PATIENCE);
-    await explains(NOTHING);
+export const memberFaults: Faults = {
+  'etcd lists an orphaned member': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await addMemberManually(ns, `demo-7-abcde.demo.${ns.namespace}.svc`);
+    await assertSingleCluster(ns, 'demo', 3, TIMEOUT);
+    await explains(NO_ACTION_NEEDED);
   },
-  'etcd lists an unknown member': async ({ place, explains }) => {
-    await form(place);
-    await addByHand(place, 'elsewhere');
+  'etcd lists an unknown member': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await addMemberManually(ns, 'elsewhere');
     await explains(/ctl demo --write .*-- member remove [0-9a-f]+/);
   },
-  'A new member is unresponsive in an idle cluster': async ({ place, explains }) => {
-    await form(place, { replicas: 1 });
-    const pod = await addressOf(place, 'demo-0');
-    await fillLog((key) => put(place, pod, key, 'x'));
-    await edit(place, 'demo', { replicas: 3 });
-    await ready(place, 'demo', PATIENCE);
-    await explains(NOTHING);
+  'A new member is unresponsive in an idle cluster': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns, { replicas: 1 });
+    const pod = await addressOf(ns, 'demo-0');
+    await fillLog((key) => put(ns, pod, key, 'x'));
+    await edit(ns, 'demo', { replicas: 3 });
+    await ready(ns, 'demo', TIMEOUT);
+    await explains(NO_ACTION_NEEDED);
   },
-  "Another operator's Pods or volumes have the cluster's label": async ({ place, explains }) => {
-    await place.apply({
+  "Another operator's Pods or volumes have the cluster's label": async ({ ns, expectExplanation: explains }) => {
+    await ns.apply({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { name: 'data-demo-x7k2p', labels: { [LABELS.cluster]: 'demo' } },
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     } as KubeObject);
-    await place.apply(etcdCluster('demo'));
+    await ns.apply(etcdCluster('demo'));
     await explains(/docs\/guides\/migration\.md/);
   },
 };

@@ -1,43 +1,43 @@
 /** Simulates the outage of a node that runs no system Pods. The node is restarted on disposal. */
 import assert from 'node:assert/strict';
 import type { NodeName } from '../../../cluster/cluster.ts';
-import { nodeNames } from '../../../cluster/places.ts';
+import { nodeNames } from '../../../cluster/layout.ts';
 import { podsOf } from '../../../e2e/etcd-cluster.ts';
-import type { Place } from '../../../e2e/place.ts';
-import { nodeIsBack, quietNode } from '../../../e2e/quiet-node.ts';
+import { evacuateNode, waitForNode } from '../../../e2e/evacuate-node.ts';
+import type { TestNamespace } from '../../../e2e/namespace.ts';
 
 export type Outage = AsyncDisposable & {
   readonly node: NodeName;
   begin(loss?: 'programs' | 'power'): Promise<void>;
   end(): Promise<void>;
   /** While `body` runs, new Pods are scheduled only on this node. */
-  attract(body: () => Promise<unknown>): Promise<void>;
+  scheduleHere(body: () => Promise<unknown>): Promise<void>;
   /** While `body` runs, new Pods are scheduled only on other nodes. */
-  repel(body: () => Promise<unknown>): Promise<void>;
+  scheduleElsewhere(body: () => Promise<unknown>): Promise<void>;
   /** The Pod of the cluster `demo` on this node. */
   pod(): Promise<string>;
 };
 
-export const prepareOutage = async (place: Place, ...beside: readonly NodeName[]): Promise<Outage> => {
-  const { cluster } = place;
+export const prepareOutage = async (ns: TestNamespace, ...excludedNodes: readonly NodeName[]): Promise<Outage> => {
+  const { cluster } = ns;
   const faults = cluster.faults ?? assert.fail('only the nodes of the local cluster can be stopped; unset KUBECONFIG');
-  const node = await quietNode(place, ...beside);
-  const without = (nodes: readonly string[]) => async (body: () => Promise<unknown>) => {
+  const node = await evacuateNode(ns, ...excludedNodes);
+  const withCordoned = (nodes: readonly string[]) => async (body: () => Promise<unknown>) => {
     await cluster.kubectl(['cordon', ...nodes]);
     await body().finally(() => cluster.kubectl(['uncordon', ...nodes]));
   };
   const end = async (): Promise<void> => {
     await faults.startNode(node);
-    await nodeIsBack(place, node);
+    await waitForNode(ns, node);
   };
   return {
     node,
     begin: (loss = 'power') => faults.stopNode(node, loss),
     end,
-    attract: without(nodeNames.filter((name) => name !== node)),
-    repel: without([node]),
+    scheduleHere: withCordoned(nodeNames.filter((name) => name !== node)),
+    scheduleElsewhere: withCordoned([node]),
     pod: async () =>
-      (await podsOf(place, 'demo')).find(({ spec }) => spec?.nodeName === node)?.metadata.name ??
+      (await podsOf(ns, 'demo')).find(({ spec }) => spec?.nodeName === node)?.metadata.name ??
       assert.fail(`demo has no Pod on ${node}`),
     [Symbol.asyncDispose]: end,
   };

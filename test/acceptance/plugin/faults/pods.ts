@@ -6,49 +6,58 @@ import { toStderr } from '../../../../scripts/lib/progress.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { writer } from '../../../e2e/client.ts';
 import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
-import { restrictedContainer } from '../../../e2e/place.ts';
+import { restrictedContainer } from '../../../e2e/namespace.ts';
 import { applyPolicy } from '../../../e2e/policy.ts';
 import { processOf, signalEtcd } from '../../../e2e/volume.ts';
-import { exchangeData } from './data.ts';
-import { AT_ONCE, endPod, type Fault, type Faults, form, PASSES, PATIENCE, withFollower } from './scene.ts';
+import {
+  createCluster,
+  createClusterAndPickFollower,
+  FAST_POLL,
+  type Fault,
+  type Faults,
+  RESOLVES_AUTOMATICALLY,
+  TIMEOUT,
+  terminatePod,
+} from './context.ts';
+import { swapInForeignData } from './data.ts';
 
 const afterEdit =
-  (spec: object, says: RegExp): Fault =>
-  async ({ place, explains }) => {
-    await form(place);
-    await edit(place, 'demo', spec);
-    await explains(says);
+  (spec: object, expected: RegExp): Fault =>
+  async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await edit(ns, 'demo', spec);
+    await explains(expected);
   };
 
 type Operation = NonNullable<EtcdPolicy['spec']['patches']>[number]['operations'][number];
 
 /** Breaks the member Pods with a policy patch. Once the patch is removed, the cluster must become ready again. */
 const afterPatch =
-  (operation: Operation, says: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
-  async ({ place, t, explains }) => {
-    await form(place, spec);
-    await applyPolicy(place, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
-    t.after(() => place.kubectl(['delete', 'etcdpolicy', place.namespace]));
-    await explains(says, { deadlineMs: 300_000 });
-    await applyPolicy(place, { existing: 'Change', patches: [] });
-    await ready(place, 'demo', PATIENCE);
+  (operation: Operation, expected: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
+  async ({ ns, t, expectExplanation: explains }) => {
+    await createCluster(ns, spec);
+    await applyPolicy(ns, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
+    t.after(() => ns.kubectl(['delete', 'etcdpolicy', ns.namespace]));
+    await explains(expected, { deadlineMs: 300_000 });
+    await applyPolicy(ns, { existing: 'Change', patches: [] });
+    await ready(ns, 'demo', TIMEOUT);
   };
 
-export const ofPods: Faults = {
+export const podFaults: Faults = {
   'The Pod cannot be scheduled': afterEdit(
     { resources: { requests: { memory: '900Gi' } } },
     /Insufficient\s+memory.*edit etcdcluster/s,
   ),
-  'etcd hangs': async ({ place, explains }) => {
-    const { pod } = await withFollower(place);
+  'etcd hangs': async ({ ns, expectExplanation: explains }) => {
+    const { pod } = await createClusterAndPickFollower(ns);
     await signalEtcd(pod, 'SIGSTOP');
     await explains(new RegExp(`NotAnswering.*kubectl logs ${pod.name}`, 's'));
     await signalEtcd(pod, 'SIGCONT');
   },
-  'The disk is slow': async ({ place, t, explains }) => {
+  'The disk is slow': async ({ ns, t, expectExplanation: explains }) => {
     await ensureProgram('strace', 'strace', toStderr);
-    const { pod } = await withFollower(place);
-    await using _ = await writer(place, 'demo');
+    const { pod } = await createClusterAndPickFollower(ns);
+    await using _ = await writer(ns, 'demo');
     const delay = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=20s'];
     const strace = spawn('strace', ['-f', ...delay, '-p', String(await processOf(pod))], { stdio: 'ignore' });
     t.after(() => strace.kill('SIGKILL'));
@@ -86,22 +95,22 @@ export const ofPods: Faults = {
     { resources: { limits: { memory: '10Mi' }, requests: { memory: '10Mi' } } },
     /raise resources.limits.memory in the EtcdCluster:/,
   ),
-  'The etcd version is older than the data': async ({ place, explains }) => {
-    const { member } = await withFollower(place, { version: OLDER_VERSION });
-    await exchangeData(place, member, VERSION);
+  'The etcd version is older than the data': async ({ ns, expectExplanation: explains }) => {
+    const { member } = await createClusterAndPickFollower(ns, { version: OLDER_VERSION });
+    await swapInForeignData(ns, member, VERSION);
     await explains(/VersionUnsupported.*edit etcdcluster/s);
   },
 };
 
 /** Faults that last only a few seconds. */
-export const briefOfPods: Faults = {
-  'A Pod is evicted': async ({ place, explains }) => {
-    await endPod(place, (await withFollower(place)).pod);
-    await explains(PASSES, AT_ONCE);
+export const briefPodFaults: Faults = {
+  'A Pod is evicted': async ({ ns, expectExplanation: explains }) => {
+    await terminatePod(ns, (await createClusterAndPickFollower(ns)).pod);
+    await explains(RESOLVES_AUTOMATICALLY, FAST_POLL);
   },
-  'A Pod is deleted': async ({ place, explains }) => {
-    const { pod } = await withFollower(place);
-    await place.kubectl(['delete', 'pod', pod.name, '--wait=false']);
-    await explains(PASSES, AT_ONCE);
+  'A Pod is deleted': async ({ ns, expectExplanation: explains }) => {
+    const { pod } = await createClusterAndPickFollower(ns);
+    await ns.kubectl(['delete', 'pod', pod.name, '--wait=false']);
+    await explains(RESOLVES_AUTOMATICALLY, FAST_POLL);
   },
 };

@@ -1,0 +1,57 @@
+/**
+ * The label and annotation on a retained volume. Users can edit them, so the controller keeps any volume whose metadata
+ * it cannot parse.
+ */
+
+/** What a member needs to resume from a retained volume. */
+export type RetainedMember = {
+  readonly clusterID: string;
+  readonly memberID: string;
+  /** The version of etcd that wrote the data. */
+  readonly version: string;
+  /** Whether the other members expect TLS at this member's peer URL. */
+  readonly peerTls: boolean;
+  /** Milliseconds since the epoch. */
+  readonly deletedAt: number;
+};
+
+/** Formats a time as a label value, which cannot contain colons: `2026-01-04T00.00Z`. Rounds up to a whole minute. */
+export const formatRetainedUntil = (until: number): string =>
+  `${new Date(Math.ceil(until / 60_000) * 60_000).toISOString().slice(0, 16).replace(':', '.')}Z`;
+
+/**
+ * Parses the time after which the controller deletes the volume. Returns undefined for a malformed label, in which case
+ * the volume is kept until the user deletes it.
+ */
+export const parseRetainedUntil = (label: string | undefined): number | undefined => {
+  const match = /^(\d{4}-\d{2}-\d{2})(?:T(\d{2})\.(\d{2})Z)?$/.exec(label ?? '');
+  if (match === null) return undefined;
+  const time = Date.parse(`${match[1]}T${match[2] ?? '00'}:${match[3] ?? '00'}:00Z`);
+  return Number.isNaN(time) ? undefined : time;
+};
+
+export const formatRetainedMember = ({ deletedAt, ...member }: RetainedMember): string =>
+  JSON.stringify({ ...member, deletedAt: new Date(deletedAt).toISOString() });
+
+const HEX = /^[0-9a-f]{1,16}$/;
+
+/** Returns undefined if the annotation is missing or malformed. No member can resume from such a volume. */
+export const parseRetainedMember = (annotation: string | undefined): RetainedMember | undefined => {
+  const fields = parseObject(annotation);
+  const { clusterID, memberID, version, peerTls } = fields;
+  const deletedAt = Date.parse(String(fields.deletedAt));
+  if (typeof clusterID !== 'string' || !HEX.test(clusterID)) return undefined;
+  if (typeof memberID !== 'string' || !HEX.test(memberID)) return undefined;
+  if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) return undefined;
+  if (typeof peerTls !== 'boolean' || Number.isNaN(deletedAt)) return undefined;
+  return { clusterID, memberID, version, peerTls, deletedAt };
+};
+
+const parseObject = (text: string | undefined): { readonly [field: string]: unknown } => {
+  try {
+    const value: unknown = JSON.parse(text ?? '{}');
+    return typeof value === 'object' && value !== null ? (value as { readonly [field: string]: unknown }) : {};
+  } catch {
+    return {};
+  }
+};

@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
+import { present } from '../../api/present.ts';
+import { composeMembers } from '../members/compose.ts';
+import { composeStatus } from '../status/compose.ts';
+import { asRecord, EFFECTIVE_SPEC_KEY } from './cluster.ts';
+import type { Condition, RunFunctionRequest } from './exchange.ts';
+import { observedCluster } from './observed-cluster.fixture.ts';
+import { INPUT_API_VERSION } from './step-input.ts';
+
+const ID = 'ef37ad9dc622a7c4';
+type Observed = Record<string, object>;
+type RequestOptions = {
+  readonly observed?: Observed;
+  /** Storage set by a policy. */
+  readonly given?: EtcdClusterStorage;
+};
+
+const buildRequest = (
+  step: string,
+  storage: EtcdClusterStorage,
+  { observed = {}, given }: RequestOptions,
+): RunFunctionRequest => ({
+  input: { apiVersion: INPUT_API_VERSION, kind: step },
+  observed: {
+    composite: observedCluster({ replicas: 1, storage }),
+    resources: Object.fromEntries(Object.entries(observed).map(([key, resource]) => [key, { resource }])),
+  },
+  ...(given === undefined
+    ? {}
+    : { context: { [EFFECTIVE_SPEC_KEY]: { spec: { version: '3.6.16', replicas: 1, storage: given } } } }),
+});
+
+const rendered = (storage: EtcdClusterStorage, options: RequestOptions = {}): Observed =>
+  Object.fromEntries(
+    Object.entries(composeMembers(buildRequest('Members', storage, options)).desired?.resources ?? {}).map(
+      ([key, { resource }]) => [key, resource ?? {}],
+    ),
+  );
+
+/** The observed objects after the controller has written this status to the EtcdQuorum. */
+const withQuorumStatus = (objects: Observed, status: object): Observed => ({
+  ...objects,
+  quorum: { ...objects.quorum, status },
+});
+const BOOTSTRAPPING = { phase: 'Bootstrapping', bootstrap: { attempt: 1, token: 'u-1', members: [] } };
+const BOOTSTRAPPED = { phase: 'Bootstrapping', clusterID: ID };
+
+const storageOf = (objects: Observed) => {
+  const member = asRecord(asRecord(objects['member-0']).spec);
+  const volume = asRecord(asRecord(member.volumeClaimTemplate).spec);
+  return present({
+    quorum: asRecord(asRecord(objects.quorum).spec).medium,
+    member: asRecord(member.storage).medium,
+    class: volume.storageClassName,
+    size: asRecord(asRecord(volume.resources).requests).storage,
+  });
+};
+const acceptedCondition = (storage: EtcdClusterStorage, options: RequestOptions): Condition | undefined =>
+  composeStatus(buildRequest('Status', storage, options)).conditions?.find(({ type }) => type === 'Accepted');
+
+const slow = { medium: '', storageClassName: 'slow', size: '8Gi' } as const;
+const fast = { medium: '', storageClassName: 'fast', size: '1Gi' } as const;
+
+describe('cluster storage', () => {
+  test('follows the spec until the cluster is bootstrapped', () => {
+    const observed = withQuorumStatus(rendered(slow), BOOTSTRAPPING);
+    assert.deepEqual(storageOf(rendered(fast, { observed })), { quorum: '', member: '', class: 'fast', size: '1Gi' });
+    assert.equal(acceptedCondition(fast, { observed })?.status, 'True');
+  });
+
+  test('is kept if the cluster was bootstrapped just before the edit, and a condition reports that', () => {
+    const observed = withQuorumStatus(rendered(slow), BOOTSTRAPPED);
+    const kept = { quorum: '', member: '', class: 'slow', size: '8Gi' };
+    assert.deepEqual(storageOf(rendered(fast, { observed })), kept);
+    const { reason, message } = acceptedCondition(fast, { observed }) ?? {};
+    assert.equal(reason, 'StorageKept');
+    assert.match(message ?? '', /^spec\.storage\.storageClassName and spec\.storage\.size changed/);
+    assert.deepEqual(
+      storageOf(rendered({ medium: '' }, { observed })),
+      kept,
+      'it is also kept if the fields were removed',
+    );
+  });
+
+  test('is kept while no bootstrap attempt is recorded, because an existing cluster may have lost its status', () => {
+    const composed = rendered(slow);
+    const { quorum: _, ...lost } = composed;
+    for (const observed of [composed, lost, withQuorumStatus(composed, { phase: 'Bootstrapping' })]) {
+      assert.equal(storageOf(rendered(fast, { observed })).class, 'slow');
+      assert.equal(storageOf(rendered({ medium: 'Memory', size: '8Gi' }, { observed })).quorum, '');
+      assert.equal(acceptedCondition(fast, { observed })?.status, 'True');
+    }
+  });
+
+  test('is kept across calls if a policy sets different storage, without rejecting the spec', () => {
+    let observed = withQuorumStatus(rendered({ medium: '' }, { given: slow }), BOOTSTRAPPED);
+    for (let call = 0; call < 3; call += 1) {
+      observed = withQuorumStatus(rendered({ medium: '' }, { observed, given: fast }), BOOTSTRAPPED);
+      assert.deepEqual(storageOf(observed), { quorum: '', member: '', class: 'slow', size: '8Gi' });
+    }
+    assert.equal(acceptedCondition({ medium: '' }, { observed, given: fast })?.status, 'True');
+  });
+
+  test('keeps the size along with the medium, because the new size was meant for the other medium', () => {
+    const memory = { medium: 'Memory', size: '256Mi' } as const;
+    const first = rendered(memory);
+    const observed = withQuorumStatus(first, BOOTSTRAPPED);
+    for (const size of ['100Mi', '100Gi']) {
+      assert.deepEqual(rendered({ medium: '', size }, { observed })['member-0'], first['member-0']);
+    }
+    const { reason, message } = acceptedCondition({ medium: '', size: '100Gi' }, { observed }) ?? {};
+    assert.equal(reason, 'StorageKept');
+    assert.match(message ?? '', /^spec\.storage\.medium and spec\.storage\.size changed/);
+    const onVolumes = withQuorumStatus(rendered(slow), BOOTSTRAPPED);
+    assert.equal(storageOf(rendered({ medium: 'Memory', size: '9Gi' }, { observed: onVolumes })).size, '8Gi');
+  });
+
+  test('never shrinks, and the message suggests a valid size instead of a new cluster', () => {
+    const observed = withQuorumStatus(rendered({ medium: '' }, { given: slow }), BOOTSTRAPPED);
+    const smaller = { ...slow, size: '1Gi' };
+    assert.equal(storageOf(rendered(smaller, { observed })).size, '8Gi');
+    const { reason, message = '' } = acceptedCondition(smaller, { observed }) ?? {};
+    assert.equal(reason, 'StorageKept');
+    assert.match(message, /^spec\.storage\.size is 1Gi, .* Set spec\.storage\.size to 8Gi or more$/);
+    assert.doesNotMatch(message, /[Dd]elete/);
+    assert.equal(acceptedCondition(slow, { observed })?.status, 'True', 'the suggested size is accepted');
+  });
+
+  test('is kept when a new EtcdCluster adopts an orphaned cluster, which only the required EtcdMembers reveal', () => {
+    const resource = { ...rendered(slow)['member-0'], status: { clusterID: ID } };
+    const request = { ...buildRequest('Members', fast, {}), requiredResources: { members: [{ resource }] } };
+    const { resources = {} } = composeMembers(request).desired ?? {};
+    assert.equal(storageOf({ 'member-0': resources['member-0']?.resource ?? {} }).class, 'slow');
+  });
+
+  test('grows with the spec', () => {
+    const observed = withQuorumStatus(rendered(slow), BOOTSTRAPPED);
+    assert.equal(storageOf(rendered({ ...slow, size: '9Gi' }, { observed })).size, '9Gi');
+    assert.equal(acceptedCondition({ ...slow, size: '9Gi' }, { observed })?.status, 'True');
+  });
+
+  test('changes to Memory in the EtcdQuorum first, where the API server can validate it against the cluster ID', () => {
+    const memory = { medium: 'Memory', size: '256Mi' } as const;
+    const first = rendered(memory, { observed: withQuorumStatus(rendered(slow), BOOTSTRAPPING) });
+    assert.deepEqual([storageOf(first).quorum, storageOf(first).member], ['Memory', '']);
+    const second = rendered(memory, { observed: withQuorumStatus(first, BOOTSTRAPPING) });
+    assert.deepEqual(storageOf(second), { quorum: 'Memory', member: 'Memory' });
+    const late = rendered(memory, { observed: withQuorumStatus(rendered(slow), BOOTSTRAPPED) });
+    assert.deepEqual([storageOf(late).quorum, storageOf(late).member], ['', '']);
+  });
+});

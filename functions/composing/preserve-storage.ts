@@ -1,0 +1,99 @@
+/**
+ * Preserves the storage settings of a bootstrapped cluster. The API server rejects such edits once the EtcdCluster's
+ * status has a cluster ID, but the cluster may have been bootstrapped just before that, and a policy can also change
+ * the settings.
+ */
+import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
+import { DATA_VOLUME } from '../../api/names.ts';
+import { present } from '../../api/present.ts';
+import { compare } from '../../api/quantity.ts';
+import { asRecord, type Cluster, clusterAsWritten, DEFAULT_VOLUME_SIZE } from './cluster.ts';
+import { hasBootstrapped, isNonEmptyString, observedQuorum } from './cluster-state.ts';
+import type { RunFunctionRequest } from './exchange.ts';
+import { activeMembers } from './slots.ts';
+
+export type PreservedStorage = { readonly storage: EtcdClusterStorage; readonly refusal: string | undefined };
+
+/** Undefined if the spec matches the existing storage, or if the cluster is not bootstrapped yet and can change. */
+export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): PreservedStorage | undefined => {
+  const bootstrapped = hasBootstrapped(request, cluster);
+  if (bootstrapped === 'no' && isBootstrapping(request)) return undefined;
+  const desired = cluster.spec.storage ?? {};
+  const existing = { ...recordedMedium(request, cluster), ...recordedVolume(request, cluster) };
+  // A size meant for another medium does not carry over: 100Gi fits on a volume but not in memory.
+  const isOtherMedium = 'medium' in existing && !isCompatible('medium', desired, existing);
+  const changed = (['medium', 'storageClassName', 'size'] as const).filter(
+    (field) =>
+      field in existing &&
+      (!isCompatible(field, desired, existing) ||
+        (field === 'size' && isOtherMedium && !isEqualSize(desired, existing))),
+  );
+  if (changed.length === 0) return undefined;
+  const { medium, storageClassName, size, ...rest } = desired;
+  const kept = Object.fromEntries(changed.map((field) => [field, existing[field]]));
+  const written = clusterAsWritten(request).spec.storage ?? {};
+  // Only report fields that the user set, since the user cannot revert a value that comes from a policy.
+  const refused = changed.filter((field) => written[field] !== undefined && written[field] === desired[field]);
+  return {
+    storage: { ...rest, ...present({ medium, storageClassName, size, ...kept }) },
+    refusal: bootstrapped === 'yes' && refused.length > 0 ? rejectionMessage(refused, desired, existing) : undefined,
+  };
+};
+
+type Storage = Partial<Record<'medium' | 'storageClassName' | 'size', string | number | undefined>>;
+
+const rejectionMessage = (fields: readonly string[], desired: Storage, existing: Storage): string => {
+  // The user can always fix this by raising the size, and suggesting a new cluster would put the data at risk.
+  if (fields.every((field) => field === 'size')) {
+    return (
+      `spec.storage.size is ${desired.size}, but an earlier edit or a policy set it to ${existing.size}, and storage cannot ` +
+      `shrink. The members keep running. Set spec.storage.size to ${existing.size} or more`
+    );
+  }
+  return (
+    `${fields.map((field) => `spec.storage.${field}`).join(' and ')} changed just after the cluster was bootstrapped, so it ` +
+    'keeps its existing storage. Delete and reapply the EtcdCluster if it has no data yet, or else restore a snapshot ' +
+    'into a new EtcdCluster'
+  );
+};
+
+const isCompatible = (field: keyof Storage, desired: Storage, existing: Storage): boolean =>
+  field === 'size'
+    ? compare(desired.size ?? DEFAULT_VOLUME_SIZE, existing.size ?? DEFAULT_VOLUME_SIZE) >= 0
+    : (desired[field] ?? (field === 'medium' ? '' : undefined)) === existing[field];
+
+const isEqualSize = (desired: Storage, existing: Storage): boolean =>
+  compare(desired.size ?? DEFAULT_VOLUME_SIZE, existing.size ?? DEFAULT_VOLUME_SIZE) === 0;
+
+/**
+ * Whether the controller has recorded a bootstrap attempt. If not, the Pods may belong to an existing cluster that has
+ * lost all its status.
+ */
+const isBootstrapping = (request: RunFunctionRequest): boolean => {
+  const status = observedQuorum(request)?.status;
+  return status?.bootstrap !== undefined || status?.operation?.kind === 'Restore';
+};
+
+/** If the EtcdQuorum is lost or an orphaned cluster is being adopted, only the EtcdMembers record the medium. */
+const recordedMedium = (request: RunFunctionRequest, cluster: Cluster): Storage => {
+  const members = activeMembers(request, cluster).map((member) => asRecord(asRecord(member.spec).storage).medium);
+  const medium = [asRecord(observedQuorum(request)?.spec).medium, ...members].find((one) => typeof one === 'string');
+  return medium === undefined ? {} : { medium };
+};
+
+/** The class and size in the volume template, or the size of the tmpfs. An unset class (the default) stays unset. */
+const recordedVolume = (request: RunFunctionRequest, cluster: Cluster): Storage => {
+  for (const { spec } of activeMembers(request, cluster)) {
+    const volume = asRecord(asRecord(asRecord(spec).volumeClaimTemplate).spec);
+    const size = asRecord(asRecord(volume.resources).requests).storage;
+    const { storageClassName } = volume;
+    if (isNonEmptyString(size)) {
+      return { storageClassName: typeof storageClassName === 'string' ? storageClassName : undefined, size };
+    }
+    const { volumes } = asRecord(asRecord(asRecord(spec).template).spec);
+    const tmpfs = Array.isArray(volumes) ? volumes.find((one) => asRecord(one).name === DATA_VOLUME) : undefined;
+    const { sizeLimit } = asRecord(asRecord(tmpfs).emptyDir);
+    if (isNonEmptyString(sizeLimit)) return { size: sizeLimit };
+  }
+  return {};
+};

@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { present } from '../../api/present.ts';
+import { composeMembers } from '../members/compose.ts';
+import { composeStatus } from '../status/compose.ts';
+import { composeTls } from '../tls/compose.ts';
+import { asRecord, EFFECTIVE_SPEC_KEY } from './cluster.ts';
+import type { Compose, Condition, RunFunctionRequest } from './exchange.ts';
+import { observedCluster } from './observed-cluster.fixture.ts';
+import { INPUT_API_VERSION } from './step-input.ts';
+
+type Tls = NonNullable<EtcdClusterSpec['tls']>;
+
+const lifetime = { duration: '720h', renewBefore: '240h', privateKey: { algorithm: 'RSA', size: 3072 } } as const;
+const CLIENT: Readonly<Record<string, Tls['client']>> = {
+  off: undefined,
+  'from a Secret': { serverSecretRef: { name: 'mine' } },
+  'from Secrets, mutual': { serverSecretRef: { name: 'mine' }, operatorClientSecretRef: { name: 'operator' } },
+  issued: { certManager: { serverIssuerRef: { name: 'ca' } } },
+  'issued, mutual, with every setting': {
+    certManager: {
+      serverIssuerRef: { name: 'servers', kind: 'ClusterIssuer' },
+      operatorClientIssuerRef: { name: 'clients' },
+      dnsNames: ['etcd.example.org', 'localhost'],
+      ipAddresses: ['203.0.113.7'],
+      consumer: { commonName: 'app' },
+      ...lifetime,
+    },
+  },
+};
+const PEER: Readonly<Record<string, Tls['peer']>> = {
+  off: undefined,
+  'from a Secret': { secretRef: { name: 'among-us' } },
+  issued: { certManager: { issuerRef: { name: 'members', kind: 'ClusterIssuer' }, ...lifetime } },
+};
+
+const ID = 'ef37ad9dc622a7c4';
+type Observed = Record<string, object>;
+
+const buildRequest = (
+  step: string,
+  spec: object,
+  options: { observed?: Observed; effective?: object; clusterID?: string },
+): RunFunctionRequest => ({
+  input: { apiVersion: INPUT_API_VERSION, kind: step },
+  observed: {
+    composite: observedCluster(spec, present({ clusterID: options.clusterID })),
+    resources: Object.fromEntries(Object.entries(options.observed ?? {}).map(([key, resource]) => [key, { resource }])),
+  },
+  ...(options.effective === undefined
+    ? {}
+    : { context: { [EFFECTIVE_SPEC_KEY]: { spec: { version: '3.6.16', ...options.effective } } } }),
+});
+
+/** The objects of the two steps that render TLS. The ConfigMap lacks the data that comes from the controller. */
+const rendered = (spec: object, options: Parameters<typeof buildRequest>[2]): Observed => {
+  const run = (compose: Compose, step: string): Observed =>
+    Object.fromEntries(
+      Object.entries(compose(buildRequest(step, spec, options)).desired?.resources ?? {}).map(([key, { resource }]) => [
+        key,
+        resource ?? {},
+      ]),
+    );
+  return { ...run(composeMembers, 'Members'), ...run(composeTls, 'Tls') };
+};
+
+const running = (objects: Observed): Observed => ({
+  ...objects,
+  quorum: { ...objects.quorum, status: { phase: 'Running', clusterID: ID, version: '3.6.16', clientCA: 'PEM' } },
+});
+
+const acceptedCondition = (spec: object, options: Parameters<typeof buildRequest>[2]): Condition | undefined =>
+  composeStatus(buildRequest('Status', spec, options)).conditions?.find(({ type }) => type === 'Accepted');
+
+describe('TLS in a running cluster', () => {
+  for (const [clientMode, client] of Object.entries(CLIENT)) {
+    for (const [peerMode, peer] of Object.entries(PEER)) {
+      if (client === undefined && peer === undefined) continue;
+      test(`is kept when a policy removes it, and the rejection names the field (client ${clientMode}, peer ${peerMode})`, () => {
+        const tls = present({ client, peer });
+        const observed = running(rendered({}, { effective: { tls } }));
+        const before = rendered({}, { observed, effective: { tls }, clusterID: ID });
+        assert.deepEqual(rendered({}, { observed, effective: {}, clusterID: ID }), before);
+        const condition = acceptedCondition({}, { observed, effective: {}, clusterID: ID });
+        assert.equal(condition?.reason, 'TlsRemovalRefused');
+        assert.equal(condition?.message?.includes('spec.tls.client'), client !== undefined);
+        assert.equal(condition?.message?.includes('spec.tls.peer'), peer !== undefined);
+        assert.equal(acceptedCondition({}, { observed, effective: { tls }, clusterID: ID })?.status, 'True');
+      });
+    }
+  }
+
+  test('is not enabled for peers until a paused cluster runs again, because members could not reach each other', () => {
+    const observed = running(rendered({}, {}));
+    const peerIn = (spec: object, phase: string): unknown => {
+      const { quorum } = observed as { quorum: { status: object } };
+      const now = { ...observed, quorum: { ...quorum, status: { ...quorum.status, phase } } };
+      const { quorum: next } = rendered(
+        { tls: { peer: PEER['from a Secret'] }, ...spec },
+        { observed: now, clusterID: ID },
+      );
+      return asRecord(asRecord(asRecord(next).spec).tls).peer;
+    };
+    assert.equal(peerIn({ replicas: 0 }, 'Running'), undefined);
+    for (const phase of ['Paused', 'Resuming', 'QuorumLost']) assert.equal(peerIn({}, phase), undefined);
+    assert.deepEqual(peerIn({}, 'Running'), { source: 'Secret', secretName: 'among-us' });
+  });
+
+  test('can be replaced or made stricter, because clients can adapt', () => {
+    const observed = running(rendered({ tls: { client: CLIENT['from a Secret'] } }, {}));
+    const tls = { client: CLIENT['issued, mutual, with every setting'] };
+    const { quorum } = rendered({ tls }, { observed, clusterID: ID });
+    assert.partialDeepStrictEqual(asRecord(quorum).spec, { tls: { client: { source: 'CertManager', mutual: true } } });
+    assert.equal(acceptedCondition({ tls }, { observed, clusterID: ID })?.status, 'True');
+  });
+
+  for (const [from, to] of [
+    ['from Secrets, mutual', 'issued'],
+    ['issued, mutual, with every setting', 'from a Secret'],
+  ] as const) {
+    test(`stays mutual when the spec changes from "${from}" to "${to}" and omits the client certificates`, () => {
+      const before = { tls: { client: CLIENT[from] } };
+      const after = { tls: { client: CLIENT[to] } };
+      const observed = running(rendered(before, {}));
+      const kept = rendered(before, { observed, clusterID: ID });
+      assert.deepEqual(rendered(after, { observed, clusterID: ID }), kept);
+      const condition = acceptedCondition(after, { observed, clusterID: ID });
+      assert.equal(condition?.reason, 'TlsRemovalRefused');
+      assert.match(condition?.message ?? '', /operatorClientIssuerRef .*operatorClientSecretRef/);
+    });
+  }
+
+  test('stops being mutual when only the field that enabled it is removed, and can then change to any source', () => {
+    const observed = running(rendered({ tls: { client: CLIENT['from Secrets, mutual'] } }, {}));
+    const off = { tls: { client: CLIENT['from a Secret'] } };
+    assert.equal(acceptedCondition(off, { observed, clusterID: ID })?.status, 'True');
+    const observedOff = running(rendered(off, { observed, clusterID: ID }));
+    const issued = { tls: { client: CLIENT.issued } };
+    const { quorum } = rendered(issued, { observed: observedOff, clusterID: ID });
+    assert.partialDeepStrictEqual(asRecord(quorum).spec, { tls: { client: { source: 'CertManager', mutual: false } } });
+    assert.equal(acceptedCondition(issued, { observed: observedOff, clusterID: ID })?.status, 'True');
+  });
+
+  test('keeps its Secret names if their issuer is not recorded', () => {
+    const { certificates: _, ...observed } = running(rendered({ tls: { peer: PEER.issued } }, {}));
+    const { quorum } = rendered({}, { observed, clusterID: ID });
+    assert.partialDeepStrictEqual(asRecord(quorum).spec, { tls: { peer: { secretName: 'demo-peer-tls' } } });
+  });
+
+  test('follows the spec until the cluster is bootstrapped, because no client has connected yet', () => {
+    const composed = rendered({ tls: { peer: PEER['from a Secret'] } }, {});
+    const observed = { ...composed, quorum: { ...composed.quorum, status: { phase: 'Pending' } } };
+    const { quorum } = rendered({}, { observed });
+    assert.equal('tls' in asRecord(asRecord(quorum).spec), false);
+    assert.equal(acceptedCondition({}, { observed })?.status, 'True');
+  });
+
+  test('is kept without a rejection until the controller reports whether the cluster is bootstrapped', () => {
+    const observed = rendered({ tls: { peer: PEER['from a Secret'] } }, {});
+    assert.deepEqual(rendered({}, { observed }), observed);
+    assert.equal(acceptedCondition({}, { observed })?.status, 'True');
+  });
+
+  for (const clusterID of [ID, undefined]) {
+    test(`cannot be removed while the EtcdQuorum is lost and the EtcdCluster has ${clusterID === undefined ? 'no' : 'a'} cluster ID`, () => {
+      const tls = { client: CLIENT['from Secrets, mutual'], peer: PEER.issued };
+      const { quorum: _, ...observed } = rendered({ tls }, {});
+      const rest = { tls: { peer: PEER.issued } };
+      const { results } = composeMembers(buildRequest('Members', rest, { observed, ...present({ clusterID }) }));
+      assert.deepEqual(
+        results?.map(({ severity }) => severity),
+        ['Fatal'],
+      );
+      assert.match(results?.[0]?.message ?? '', /the EtcdCluster has no spec\.tls\.client, .*Add the field back/);
+      assert.ok('quorum' in rendered({ tls }, { observed }), 'the EtcdQuorum is recreated once the field is back');
+    });
+  }
+});

@@ -1,0 +1,156 @@
+/**
+ * Preserves TLS in a running cluster when the spec drops it, and mutual TLS when the spec omits it while changing the
+ * certificate source. The API server rejects such edits, but it sees no edit when the policy that added TLS is removed.
+ */
+
+import type {
+  EtcdClusterTls,
+  EtcdClusterTlsClient,
+  EtcdClusterTlsClientCertManager,
+  EtcdClusterTlsPeer,
+} from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
+import { type CertificatePurpose, certificateName } from '../../api/names.ts';
+import { present } from '../../api/present.ts';
+import { asRecord, type Cluster, Unrenderable } from './cluster.ts';
+import { CERTIFICATES_KEY, isNonEmptyString, observedQuorum } from './cluster-state.ts';
+import type { RunFunctionRequest } from './exchange.ts';
+import { activeMembers } from './slots.ts';
+import { resolveTls } from './transport-security.ts';
+
+export type PreservedTls = { readonly tls: EtcdClusterTls; readonly refusal: string };
+
+/**
+ * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link Unrenderable} if the EtcdQuorum
+ * is lost or not yet adopted from an orphaned cluster, because only the EtcdQuorum names all the Secrets.
+ */
+export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): PreservedTls | undefined => {
+  const quorum = observedQuorum(request);
+  const existing = asRecord(asRecord(quorum?.spec).tls);
+  const desired = cluster.spec.tls ?? {};
+  const missing = quorum === undefined ? missingTlsFields(request, cluster) : [];
+  if (missing.length > 0) {
+    throw new Unrenderable(
+      `this cluster's members use TLS, but the EtcdCluster has no ${missing.join(' and no ')}, and members without TLS could not reach the ` +
+        'others. Add the field back to the EtcdCluster or to the policy that provided it',
+    );
+  }
+  const dropsMutual = losesMutualTls(asRecord(existing.client), resolveTls(cluster)?.client);
+  const client =
+    desired.client === undefined || dropsMutual ? recordedClient(request, cluster, existing.client) : undefined;
+  const peer = desired.peer === undefined ? recordedPeer(request, cluster, existing.peer) : undefined;
+  if (client === undefined && peer === undefined) return undefined;
+  if (dropsMutual) return { tls: { ...desired, ...present({ client, peer }) }, refusal: MUTUAL_TLS_DROPPED };
+  const removed = [client === undefined ? [] : ['spec.tls.client'], peer === undefined ? [] : ['spec.tls.peer']].flat();
+  return {
+    tls: {
+      ...desired,
+      ...present({ client, peer }),
+    },
+    refusal:
+      `${removed.join(' and ')} cannot be removed from a running cluster: clients that require TLS could no longer connect, and ` +
+      'data would be sent in plaintext. Members keep their certificates. Add the field back to the EtcdCluster or to ' +
+      'the policy that provided it, or restore a snapshot into a new EtcdCluster',
+  };
+};
+
+const MUTUAL_TLS_DROPPED =
+  'spec.tls.client would disable mutual TLS and admit clients without a certificate, so members keep their current ' +
+  'certificates. Set certManager.operatorClientIssuerRef for cert-manager, or operatorClientSecretRef with serverSecretRef. To ' +
+  'disable mutual TLS, revert to the previous source, remove only the field that enabled it, and then change the source';
+
+/** Removing only the mutual TLS field is deliberate, but omitting it while changing the source is likely a mistake. */
+const losesMutualTls = (existing: Partial<EtcdQuorumTlsClient>, desired: EtcdQuorumTlsClient | undefined): boolean =>
+  desired !== undefined && existing.mutual === true && !desired.mutual && existing.source !== desired.source;
+
+/** The TLS fields that an EtcdMember has but the spec lacks. */
+const missingTlsFields = (request: RunFunctionRequest, cluster: Cluster): string[] =>
+  (['client', 'peer'] as const).flatMap((field) =>
+    cluster.spec.tls?.[field] === undefined &&
+    activeMembers(request, cluster).some(({ spec }) =>
+      isNonEmptyString(asRecord(asRecord(asRecord(spec).tls)[field]).secretName),
+    )
+      ? [`spec.tls.${field}`]
+      : [],
+  );
+
+/** Reconstructs the `spec.tls.client` that would render the cluster's current TLS settings. */
+const recordedClient = (
+  request: RunFunctionRequest,
+  cluster: Cluster,
+  recorded: unknown,
+): EtcdClusterTlsClient | undefined => {
+  const { source, serverSecretName, operatorClientSecretName } = asRecord(recorded) as Partial<EtcdQuorumTlsClient>;
+  if (!isNonEmptyString(serverSecretName)) return undefined;
+  const server = source === 'CertManager' ? findCertificate(request, cluster, 'server') : undefined;
+  if (server === undefined) {
+    return {
+      serverSecretRef: { name: serverSecretName },
+      ...(isNonEmptyString(operatorClientSecretName)
+        ? { operatorClientSecretRef: { name: operatorClientSecretName } }
+        : {}),
+    };
+  }
+  const operator = findCertificate(request, cluster, 'operator-client');
+  const consumer = findCertificate(request, cluster, 'consumer');
+  const commonName = consumer?.spec.commonName;
+  return {
+    certManager: {
+      serverIssuerRef: issuerOf(server),
+      ...certificateOptions(server),
+      // These include the default names of every certificate. Rendering removes the duplicates.
+      ...(Array.isArray(server.spec.dnsNames) ? { dnsNames: server.spec.dnsNames } : {}),
+      ...(Array.isArray(server.spec.ipAddresses) ? { ipAddresses: server.spec.ipAddresses } : {}),
+      ...(operator === undefined ? {} : { operatorClientIssuerRef: issuerOf(operator) }),
+      ...(consumer === undefined ? {} : { consumer: isNonEmptyString(commonName) ? { commonName } : {} }),
+    },
+  };
+};
+
+const recordedPeer = (
+  request: RunFunctionRequest,
+  cluster: Cluster,
+  recorded: unknown,
+): EtcdClusterTlsPeer | undefined => {
+  const { source, secretName } = asRecord(recorded) as Partial<EtcdQuorumTlsPeer>;
+  if (!isNonEmptyString(secretName)) return undefined;
+  const peer = source === 'CertManager' ? findCertificate(request, cluster, 'peer') : undefined;
+  return peer === undefined
+    ? { secretRef: { name: secretName } }
+    : { certManager: { issuerRef: issuerOf(peer), ...certificateOptions(peer) } };
+};
+
+type ObservedCertificate = { readonly name: string; readonly spec: { readonly [key: string]: unknown } };
+
+const findCertificate = (
+  request: RunFunctionRequest,
+  cluster: Cluster,
+  purpose: CertificatePurpose,
+): ObservedCertificate | undefined => {
+  const set = asRecord(request.observed?.resources?.[CERTIFICATES_KEY]?.resource);
+  const certificates = asRecord(set.spec).certificates;
+  const name = certificateName(cluster.name, purpose);
+  const found: unknown = Array.isArray(certificates)
+    ? certificates.find((each) => asRecord(each).name === name)
+    : undefined;
+  return found === undefined ? undefined : { name, spec: asRecord(asRecord(found).spec) };
+};
+
+const issuerOf = ({ spec }: ObservedCertificate): EtcdClusterTlsClientCertManager['serverIssuerRef'] => {
+  const { name, kind } = asRecord(spec.issuerRef);
+  return { name: String(name), kind: kind === 'ClusterIssuer' ? 'ClusterIssuer' : 'Issuer' };
+};
+
+const certificateOptions = ({
+  spec,
+}: ObservedCertificate): Pick<EtcdClusterTlsClientCertManager, 'duration' | 'renewBefore' | 'privateKey'> => {
+  const { algorithm, size } = asRecord(spec.privateKey);
+  return {
+    ...(isNonEmptyString(spec.duration) ? { duration: spec.duration } : {}),
+    ...(isNonEmptyString(spec.renewBefore) ? { renewBefore: spec.renewBefore } : {}),
+    privateKey: {
+      algorithm: algorithm === 'RSA' ? 'RSA' : 'ECDSA',
+      ...(typeof size === 'number' ? { size } : {}),
+    },
+  };
+};

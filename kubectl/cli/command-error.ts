@@ -1,0 +1,4 @@
+/** An error that aborts the command. Its message states what is wrong and what to do. */
+export class CommandError extends Error {
+  override readonly name = 'CommandError';
+}

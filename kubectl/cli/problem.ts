@@ -1,4 +1,0 @@
-/** An error that aborts the command. Its message states what is wrong and what to do. */
-export class Problem extends Error {
-  override readonly name = 'CommandError';
-}

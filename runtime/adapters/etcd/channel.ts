@@ -1,0 +1,188 @@
+/**
+ * The gRPC transport to one member. This is the only file that uses the etcd3 package, its proto files and gRPC at run
+ * time.
+ *
+ * It uses etcd3's protocol definitions and connection pool but not its RPC methods, which discard the gRPC status code,
+ * cannot be cancelled and silently retry membership changes. They also omit the token from Snapshot calls and use a
+ * wrong method name for HashKV.
+ */
+
+import { createSecureContext } from 'node:tls';
+import {
+  Channel,
+  type ChannelCredentials,
+  type ClientUnaryCall,
+  credentials,
+  Metadata,
+  type ServiceDefinition,
+} from '@grpc/grpc-js';
+import { Etcd3 } from 'etcd3';
+import { plainText } from '../../../api/plain-text.ts';
+import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
+import { contextOptions } from '../tls-context.ts';
+import type { GrpcFailure } from './errors.ts';
+import { type MessageFields, parseMessageFields } from './message-fields.ts';
+
+export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth';
+
+const channelOptions = {
+  // A dead node sends no TCP reset, so without keepalive pings a call on an open connection would hang until its
+  // deadline.
+  'grpc.keepalive_time_ms': 10_000,
+  'grpc.keepalive_timeout_ms': 5_000,
+  // Only the caller may decide to retry.
+  'grpc.enable_retries': 0,
+  // Avoid DNS lookups for a service config, and never reach Pods through an HTTP proxy.
+  'grpc.service_config_disable_resolution': 1,
+  'grpc.enable_http_proxy': 0,
+  // Give each client its own connections, so that closing it closes them and it never inherits another client's
+  // backoff.
+  'grpc.use_local_subchannel_pool': 1,
+  'grpc.enable_channelz': 0,
+  // How much snapshot data etcd may send ahead of the reader. With the HTTP/2 default of 64 KiB, etcd would stall after
+  // every second chunk.
+  'grpc-node.flow_control_window': 2 * 1024 * 1024,
+  // Applies after decompression. Snapshot chunks are 32 KiB, and etcd limits values to 1.5 MiB by default.
+  'grpc.max_receive_message_length': 4 * 1024 * 1024,
+};
+
+/**
+ * Size limit for responses about members, users and alarms. Fifty members with maximum-length names need a fifth of it.
+ * Only KV responses and snapshot chunks may be larger.
+ */
+const MAX_BYTES = 256 * 1024;
+
+const noRetries = { global: passThrough(), host: () => passThrough() };
+
+/** A no-op cockatiel policy. etcd3 requires a policy but exports none. */
+function passThrough() {
+  const nothing = () => ({ dispose: () => undefined });
+  return {
+    onSuccess: nothing,
+    onFailure: nothing,
+    execute: async <T>(call: (context: { signal: AbortSignal }) => PromiseLike<T> | T): Promise<T> =>
+      call({ signal: neverAborted }),
+  } as never;
+}
+const neverAborted = new AbortController().signal;
+
+/** Uses TLS whenever it is configured, even for an `http:` URL, so that a typo cannot send a password in plaintext. */
+const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCredentials => {
+  if (tls === undefined) return url.startsWith('https:') ? credentials.createSsl() : credentials.createInsecure();
+  return credentials.createFromSecureContext(createSecureContext(contextOptions(tls)));
+};
+
+/** One HTTP/2 connection to one member. */
+export class EtcdChannel extends Etcd3 {
+  constructor({ url, tls }: EtcdEndpoint) {
+    let channel: Channel | undefined;
+    super({
+      hosts: url,
+      faultHandling: noRetries,
+      grpcOptions: {
+        ...channelOptions,
+        ...(tls?.serverName === undefined
+          ? {}
+          : { 'grpc.ssl_target_name_override': tls.serverName, 'grpc.default_authority': tls.serverName }),
+        // etcd3 creates a client per service, and each would otherwise open its own connection.
+        channelFactoryOverride: (address: string, _: unknown, options: object) => {
+          channel ??= new Channel(address, channelCredentials(url, tls), options);
+          return channel;
+        },
+      },
+    });
+  }
+
+  /** Sends a request without retries. Rejects with the original gRPC status. */
+  unary<TResponse>(
+    service: ServiceName,
+    method: string,
+    request: object,
+    options: {
+      readonly token: string | undefined;
+      readonly deadline: Date;
+      readonly onStarted: (call: InFlightRequest) => void;
+    },
+  ): Promise<{ answer: TResponse; fields: MessageFields }> {
+    return this.pool.withConnection(
+      service,
+      ({ client }) =>
+        new Promise((resolve, reject) => {
+          const { path, requestSerialize, responseDeserialize } = methodDefinition(client, method);
+          const call: ClientUnaryCall = client.makeUnaryRequest(
+            path,
+            requestSerialize,
+            (bytes: Buffer) => {
+              if (service !== 'KV' && bytes.length > MAX_BYTES) {
+                throw new RangeError(`the response has ${bytes.length} bytes, which exceeds the limit of ${MAX_BYTES}`);
+              }
+              // Runs before decoding, because it rejects a response that would expand into too many objects.
+              const fields = parseMessageFields(bytes);
+              return { answer: responseDeserialize(bytes) as TResponse, fields };
+            },
+            request,
+            metadataWith(options.token),
+            { deadline: options.deadline },
+            (failure, answer) => {
+              if (failure !== null) reject(new GrpcError(failure));
+              else if (answer === undefined) reject(new GrpcError({ code: 13, details: 'empty response' }));
+              else resolve(answer);
+            },
+          );
+          options.onStarted(call);
+        }),
+    );
+  }
+
+  /** Sends a server-streaming request. */
+  stream<TMessage>(service: ServiceName, method: string, request: object, token: string | undefined) {
+    return this.pool.withConnection(service, ({ client }) => {
+      const { path, requestSerialize, responseDeserialize } = methodDefinition(client, method);
+      return client.makeServerStreamRequest(
+        path,
+        requestSerialize,
+        (bytes: Buffer) => responseDeserialize(bytes) as TMessage,
+        request,
+        metadataWith(token),
+        {},
+      );
+    });
+  }
+}
+
+/** A request in flight. */
+export type InFlightRequest = { cancel(): void };
+
+/** The details are untrusted and end up in logs. etcd's own messages are much shorter. */
+const MAX_DETAILS_LENGTH = 1_000;
+
+/** A gRPC error that etcd3 passes through. It would replace a plain Error with one that lacks the status code. */
+export class GrpcError extends Error {
+  readonly code: number;
+  readonly details: string;
+  constructor({ code, details }: GrpcFailure) {
+    // grpc-js appends this label even when the note is empty.
+    const sanitized = plainText(details.replace(/\.? Resolution note: *$/, ''), MAX_DETAILS_LENGTH);
+    super(sanitized);
+    this.code = code;
+    this.details = sanitized;
+  }
+}
+
+/** Wraps a stream error. Unary errors are wrapped in `unary`. */
+export const toGrpcError = (failure: unknown): unknown =>
+  failure instanceof Error && !(failure instanceof GrpcError) && 'code' in failure && 'details' in failure
+    ? new GrpcError(failure as unknown as GrpcFailure)
+    : failure;
+
+const methodDefinition = (client: object, method: string): ServiceDefinition[string] => {
+  const found = (client.constructor as unknown as { service: ServiceDefinition }).service[method];
+  if (found === undefined) throw new TypeError(`etcd3's proto files have no method ${method}`);
+  return found;
+};
+
+const metadataWith = (token: string | undefined): Metadata => {
+  const metadata = new Metadata();
+  if (token !== undefined) metadata.set('token', token);
+  return metadata;
+};

@@ -1,0 +1,160 @@
+/**
+ * Queries a cluster's etcd members: each one for its status, and one that has a leader for the member list. If a
+ * member's client port does not respond, its revision may still be available from the metrics port.
+ */
+import { addressURL, PORTS } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
+import type { ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
+import { isBehind, NO_ENTRIES } from '../../core/members/commit-entry.ts';
+import { EtcdError, type EtcdMemberClient, type EtcdMembership } from '../../ports/etcd.ts';
+import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
+
+const STATUS_DEADLINE_MS = 1_000;
+/** The deadline for a terminating Pod, which probably will not respond and would otherwise delay every reconcile. */
+const TERMINATING_DEADLINE_MS = 150;
+/** The deadline for requests that need a quorum. */
+export const QUORUM_DEADLINE_MS = 2_000;
+const MAX_UNRESPONSIVE = 1_000;
+
+const requestStatus = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  pod: MemberEndpoint,
+  signal: AbortSignal,
+  deleting: boolean,
+): Promise<{ readonly etcd: ObservedPod['etcd']; readonly error?: unknown }> => {
+  const deadlineMs = deleting ? TERMINATING_DEADLINE_MS : STATUS_DEADLINE_MS;
+  for (let triedBundles = 0; ; ) {
+    const loginNumber = ctx.clientFactory.loginNumber(cluster);
+    try {
+      return { etcd: known(await ctx.clientFactory.client(cluster, pod).status({ signal, deadlineMs })) };
+    } catch (error) {
+      // A rejected token does not mean that the password is wrong, because a learner may not have a new token yet.
+      const refused =
+        error instanceof EtcdError &&
+        (error.reason === 'AuthRequired' ||
+          (error.reason === 'InvalidAuth' && error.message.includes('authentication failed')));
+      if (refused && ctx.clientFactory.tryNextLogin(cluster, loginNumber)) continue;
+      const refusedTls = error instanceof EtcdError && error.reason === 'TlsRefused';
+      if (refusedTls && ctx.clientFactory.tryNextCABundle(cluster, pod, triedBundles++)) continue;
+      return { etcd: unknownFromError(error), error };
+    }
+  }
+};
+
+export const fetchStatus = async (...request: Parameters<typeof requestStatus>): Promise<ObservedPod['etcd']> =>
+  (await requestStatus(...request)).etcd;
+
+/** The metrics port is always plaintext, because it exposes no secrets. */
+const metricsURL = (ip: string): string => addressURL('http', ip, PORTS.metrics);
+
+/**
+ * Reads a member's revision from its metrics port. A member opens its client port only after publishing itself to the
+ * cluster, which is impossible without quorum.
+ */
+const fetchMetrics = async (
+  ctx: ControllerContext,
+  ip: string,
+  signal: AbortSignal,
+): Promise<ObservedPod['metrics']> => {
+  try {
+    const options = { signal, deadlineMs: STATUS_DEADLINE_MS };
+    const { currentRevision: revision, isLearner, hasLeader } = await ctx.probe.metrics(metricsURL(ip), options);
+    return revision === undefined
+      ? unknown('its metrics do not include a revision')
+      : known({ revision, isLearner, hasLeader });
+  } catch (error) {
+    return unknownFromError(error);
+  }
+};
+
+/** Adds the metrics of every running member whose client port did not respond. */
+export const withMetrics = (
+  ctx: ControllerContext,
+  members: readonly ObservedMember[],
+  signal: AbortSignal,
+): Promise<readonly ObservedMember[]> => {
+  const ofPod = async (pod: ObservedPod): Promise<ObservedPod> =>
+    pod.etcd.known || pod.ip === undefined || pod.container.state !== 'running' || pod.metrics !== undefined
+      ? pod
+      : { ...pod, metrics: await fetchMetrics(ctx, pod.ip, signal) };
+  return Promise.all(members.map(async (member) => ({ ...member, pods: await Promise.all(member.pods.map(ofPod)) })));
+};
+
+/**
+ * Requests the status of the member in a Pod. If it did not respond in the last reconcile, both of its ports are
+ * queried in parallel, so that a member on a failed node costs one timeout per reconcile instead of two.
+ */
+export const probeMember = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  {
+    pod,
+    container,
+    deleting,
+  }: { readonly pod: MemberEndpoint; readonly container: string; readonly deleting: boolean },
+  signal: AbortSignal,
+): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
+  const entries = ctx.unresponsive.get(container);
+  const [{ etcd, error }, metrics] = await Promise.all([
+    requestStatus(ctx, cluster, pod, signal, deleting),
+    entries === undefined || deleting ? undefined : fetchMetrics(ctx, pod.ip, signal),
+  ]);
+  // Entries for containers that exited without responding are never removed, so clear the map when it grows large.
+  if (ctx.unresponsive.size > MAX_UNRESPONSIVE) ctx.unresponsive.clear();
+  if (etcd.known && !isBehind(etcd.value)) ctx.unresponsive.delete(container);
+  else if (entries === undefined) ctx.unresponsive.set(container, NO_ENTRIES);
+  const check = { container, now: ctx.clock.elapsed(), error };
+  const call = { signal, deadlineMs: STATUS_DEADLINE_MS };
+  const tlsFailure = deleting ? undefined : await ctx.clientFactory.probeTls(cluster, pod, check, call);
+  return { etcd, ...present({ metrics, entries, tlsFailure }) };
+};
+
+/** A member with the result of its status request. */
+export type ProbedMember = Pick<ObservedPod, 'name' | 'ip' | 'etcd'> & {
+  readonly config?: string | undefined;
+  readonly tlsName?: string | undefined;
+};
+
+export const isLeader = ({ etcd }: Pick<ObservedPod, 'etcd'>): boolean =>
+  etcd.known && etcd.value.leaderId === etcd.value.memberId;
+
+/** Fetches the linearizable member list, preferring the leader because a follower would only forward the request. */
+export const fetchMemberList = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  pods: readonly ProbedMember[],
+  signal: AbortSignal,
+): Promise<Fact<EtcdMembership>> => {
+  const withLeader = pods.filter(
+    ({ etcd }) => etcd.known && etcd.value.leaderId !== undefined && !etcd.value.isLearner,
+  );
+  const candidates = withLeader.toSorted((a, b) => Number(isLeader(b)) - Number(isLeader(a)));
+  if (candidates.length === 0) return unknown('no reachable member has a leader');
+  let why = '';
+  for (const { ip, name, config, tlsName } of candidates.slice(0, 2)) {
+    if (ip === undefined) continue;
+    try {
+      const client = ctx.clientFactory.client(cluster, { name, ip, config, tlsName });
+      return known(await client.memberList({ linearizable: true }, { signal, deadlineMs: QUORUM_DEADLINE_MS }));
+    } catch (error) {
+      why = `${name}: ${error instanceof Error ? error.message : String(error)}`;
+    }
+  }
+  return unknown(why);
+};
+
+/** Adds the results of the expensive probes that run only after an alarm. */
+export const runAlarmProbes = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  pods: readonly ObservedPod[],
+  signal: AbortSignal,
+): Promise<readonly ObservedPod[]> => {
+  const clientOf = ({ name, ip, config, etcd }: ObservedPod): EtcdMemberClient | undefined =>
+    ip === undefined || !etcd.known ? undefined : ctx.clientFactory.client(cluster, { name, ip, config });
+  let observed = pods;
+  for (const probe of ctx.alarmProbes) observed = await probe(clusterKey(cluster), observed, clientOf, signal);
+  return observed;
+};

@@ -1,8 +1,0 @@
-/** Helpers for terminating Pods that must be gone before a recovery or restore replaces their data. */
-import type { ObservedPod } from '../cluster/observed.ts';
-
-/** The grace period is 30 seconds, so a Pod that takes longer than this is on an unresponsive node. */
-export const STUCK_AFTER_MS = 60_000;
-
-export const placesOf = (pods: readonly ObservedPod[]): string =>
-  pods.map(({ name, node }) => (node === undefined ? name : `${name} on node ${node}`)).join(', ');

@@ -1,0 +1,263 @@
+/** Valid and invalid TLS and auth settings of an EtcdCluster, for `admission.test.ts`. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+
+type Spec = Record<string, unknown>;
+
+const own = { serverSecretRef: { name: 'server' } };
+const mutual = { ...own, operatorClientSecretRef: { name: 'operator' } };
+const issued = { certManager: { serverIssuerRef: { name: 'ca' } } };
+const clientWith = (more: Spec): Spec => ({
+  tls: {
+    client: { certManager: { serverIssuerRef: { name: 'ca' }, operatorClientIssuerRef: { name: 'ca' }, ...more } },
+  },
+});
+const peerWith = (more: Spec): Spec => ({ tls: { peer: { certManager: { issuerRef: { name: 'ca' }, ...more } } } });
+const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
+
+const CLIENT = 'spec.tls.client.certManager';
+const PEER = 'spec.tls.peer.certManager';
+
+/** A description, the spec, the field in the API server's response, and part of the message. */
+export const invalidTlsSpecs: [string, Spec, string, string][] = [
+  [
+    'client TLS without a certificate',
+    { tls: { client: {} } },
+    'spec.tls.client',
+    'exactly one of serverSecretRef and',
+  ],
+  [
+    'client TLS from a Secret and from cert-manager',
+    { tls: { client: { ...own, ...issued } } },
+    'spec.tls.client',
+    'exactly one of serverSecretRef and certManager',
+  ],
+  [
+    'a client certificate from a Secret together with cert-manager',
+    { tls: { client: { ...issued, operatorClientSecretRef: { name: 'operator' } } } },
+    'spec.tls.client.operatorClientSecretRef',
+    'set certManager.operatorClientIssuerRef instead',
+  ],
+  [
+    'peer TLS without a certificate',
+    { tls: { peer: {} } },
+    'spec.tls.peer',
+    'exactly one of secretRef and certManager',
+  ],
+  [
+    'peer TLS from a Secret and from cert-manager',
+    { tls: { peer: { secretRef: { name: 'peer' }, certManager: { issuerRef: { name: 'ca' } } } } },
+    'spec.tls.peer',
+    'exactly one of secretRef and certManager',
+  ],
+  ['a Secret without a name', { tls: { peer: { secretRef: {} } } }, 'spec.tls.peer.secretRef.name', 'Required value'],
+  [
+    'a Secret with an empty name',
+    { tls: { client: { serverSecretRef: { name: '' } } } },
+    'spec.tls.client.serverSecretRef.name',
+    'at least 1',
+  ],
+  [
+    'cert-manager without an issuer',
+    { tls: { client: { certManager: {} } } },
+    `${CLIENT}.serverIssuerRef`,
+    'Required value',
+  ],
+  ['an issuer with an empty name', peerWith({ issuerRef: { name: '' } }), `${PEER}.issuerRef.name`, 'at least 1'],
+  [
+    'an unknown issuer kind',
+    peerWith({ issuerRef: { name: 'ca', kind: 'Vault' } }),
+    `${PEER}.issuerRef.kind`,
+    'supported values: "Issuer", "ClusterIssuer"',
+  ],
+  ['a duration in days, which Go cannot parse', peerWith({ duration: '90d' }), `${PEER}.duration`, 'should match'],
+  [
+    'a duration that is too short for cert-manager',
+    clientWith({ duration: '59m' }),
+    `${CLIENT}.duration`,
+    'at least 1h',
+  ],
+  [
+    'a renewBefore that is too short for cert-manager',
+    peerWith({ renewBefore: '1m' }),
+    `${PEER}.renewBefore`,
+    'at least 5m',
+  ],
+  [
+    'a renewBefore as long as the duration',
+    clientWith({ duration: '24h', renewBefore: '24h' }),
+    `${CLIENT}.renewBefore`,
+    'must be shorter than duration',
+  ],
+  [
+    'a renewBefore as long as the default duration',
+    peerWith({ renewBefore: '2160h' }),
+    `${PEER}.renewBefore`,
+    'must be shorter than duration',
+  ],
+  [
+    'a key algorithm that etcd does not support',
+    peerWith({ privateKey: { algorithm: 'DSA' } }),
+    `${PEER}.privateKey.algorithm`,
+    'supported values: "ECDSA", "RSA"',
+  ],
+  [
+    'a key size that is invalid for its algorithm',
+    clientWith({ privateKey: { algorithm: 'RSA', size: 256 } }),
+    `${CLIENT}.privateKey`,
+    'use 256, 384 or 521 for ECDSA',
+  ],
+  [
+    'an RSA key size without algorithm RSA',
+    peerWith({ privateKey: { size: 2048 } }),
+    `${PEER}.privateKey`,
+    'use 256, 384 or 521 for ECDSA',
+  ],
+  [
+    'a DNS name with a port',
+    clientWith({ dnsNames: ['etcd.example.org:2379'] }),
+    `${CLIENT}.dnsNames[0]`,
+    'should match',
+  ],
+  [
+    'a DNS name under ipAddresses',
+    clientWith({ ipAddresses: ['203.0.113.7', 'etcd.example.org'] }),
+    `${CLIENT}.ipAddresses[1]`,
+    'and list names under dnsNames',
+  ],
+  ['the same DNS name twice', clientWith({ dnsNames: ['a', 'a'] }), `${CLIENT}.dnsNames[1]`, 'Duplicate value'],
+  [
+    'an application certificate without mutual TLS',
+    { tls: { client: { certManager: { serverIssuerRef: { name: 'ca' }, consumer: {} } } } },
+    `${CLIENT}.consumer`,
+    'set operatorClientIssuerRef, or remove consumer',
+  ],
+  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client, or disable auth'],
+  [
+    'auth with only peer TLS',
+    { auth, tls: { peer: { secretRef: { name: 'peer' } } } },
+    'spec.auth.enabled',
+    'add tls.client, or disable auth',
+  ],
+  [
+    'both a root password and rootWithoutPassword',
+    { auth: { ...auth, rootWithoutPassword: true }, tls: { client: mutual } },
+    'spec.auth.rootWithoutPassword',
+    'remove one of them',
+  ],
+  [
+    'auth without a password',
+    { auth: { enabled: true }, tls: { client: own } },
+    'spec.auth.rootCredentialsSecretRef',
+    'specify the Secret with the root password',
+  ],
+];
+
+const documented = parse(
+  /```yaml\n(own Secrets:.*?)```/s.exec(
+    readFileSync(join(import.meta.dirname, '../../docs/guides/tls.md'), 'utf8'),
+  )?.[1] ?? '',
+) as Record<string, { client: Spec; peer: Spec }>;
+const sources = ['off', ...Object.keys(documented)];
+
+/** All combinations of the examples in docs/guides/tls.md. */
+const modes = sources.flatMap((client) =>
+  sources.map((peer): [string, Spec] => [
+    `the examples of docs/guides/tls.md: ${client} for clients, ${peer} for members`,
+    {
+      tls: {
+        ...(documented[client] && { client: documented[client].client }),
+        ...(documented[peer] && { peer: documented[peer].peer }),
+      },
+    },
+  ]),
+);
+
+export const validTlsSpecs: [string, Spec][] = [
+  ...modes,
+  ['empty tls and auth', { tls: {}, auth: {} }],
+  ['user-provided Secrets for clients and peers', { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
+  ['user-provided Secrets and mutual TLS', { tls: { client: mutual } }],
+  ['issuers of both kinds', clientWith({ operatorClientIssuerRef: { name: 'ca', kind: 'ClusterIssuer' } })],
+  [
+    'all settings for cert-manager',
+    {
+      tls: {
+        client: {
+          certManager: {
+            serverIssuerRef: { name: 'ca' },
+            operatorClientIssuerRef: { name: 'ca' },
+            duration: '1h',
+            renewBefore: '59m',
+            privateKey: { algorithm: 'RSA', size: 4096 },
+            dnsNames: ['etcd.example.org', '*.etcd.example.org', 'etcd'],
+            ipAddresses: ['203.0.113.7', '2001:db8::7', '::1'],
+            consumer: { commonName: 'app' },
+          },
+        },
+        peer: {
+          certManager: {
+            issuerRef: { name: 'ca' },
+            duration: '8760h30m',
+            privateKey: { algorithm: 'ECDSA', size: 384 },
+          },
+        },
+      },
+      auth,
+    },
+  ],
+  ['auth that is disabled but already has a password', { auth: { ...auth, enabled: false } }],
+];
+
+/**
+ * A description, the specs before and after the change, the field in the API server's response, and part of the
+ * message.
+ */
+export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
+  ['the removal of client TLS', { tls: { client: own } }, { tls: {} }, 'spec.tls.client', 'cannot be removed'],
+  [
+    'the removal of peer TLS',
+    { tls: { client: own, peer: { secretRef: { name: 'peer' } } } },
+    { tls: { client: own } },
+    'spec.tls.peer',
+    'cannot be removed',
+  ],
+  ['the removal of all TLS', { tls: { client: own } }, {}, 'spec.tls', 'spec.tls cannot be removed'],
+  [
+    'a switch to cert-manager that omits the client issuer',
+    { tls: { client: mutual } },
+    { tls: { client: issued } },
+    'spec.tls.client',
+    'set certManager.operatorClientIssuerRef',
+  ],
+  [
+    "a switch to user-provided Secrets that omits the operator's certificate",
+    clientWith({}),
+    { tls: { client: own } },
+    'spec.tls.client',
+    'operatorClientSecretRef with serverSecretRef',
+  ],
+];
+
+export const tlsChanges: [string, Spec, Spec][] = [
+  ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
+  ['the removal of an empty tls', { tls: {} }, {}],
+  ['a switch from user-provided Secrets to cert-manager', { tls: { client: own } }, { tls: { client: issued } }],
+  ['a switch from cert-manager to user-provided Secrets', { tls: { client: issued } }, { tls: { client: own } }],
+  ['a different issuer', peerWith({}), peerWith({ issuerRef: { name: 'other', kind: 'ClusterIssuer' } })],
+  ['a different duration and DNS names', clientWith({}), clientWith({ duration: '24h', dnsNames: ['a.example'] })],
+  ['mutual TLS enabled', { tls: { client: own } }, { tls: { client: mutual } }],
+  ['mutual TLS disabled', { tls: { client: mutual } }, { tls: { client: own } }],
+  ['mutual TLS disabled with cert-manager', clientWith({}), { tls: { client: issued } }],
+  ['a switch to cert-manager that keeps mutual TLS', { tls: { client: mutual } }, clientWith({})],
+  ['a switch to user-provided Secrets that keeps mutual TLS', clientWith({}), { tls: { client: mutual } }],
+  ['auth enabled', { tls: { client: own } }, { tls: { client: own }, auth }],
+  ['auth disabled', { tls: { client: own }, auth }, { tls: { client: own }, auth: { enabled: false } }],
+  ['the removal of auth', { tls: { client: own }, auth }, { tls: { client: own } }],
+  [
+    'a different Secret for the root password',
+    { tls: { client: own }, auth },
+    { tls: { client: own }, auth: { ...auth, rootCredentialsSecretRef: { name: 'other' } } },
+  ],
+];
