@@ -109,7 +109,7 @@ export const REASONS = {
   CaChanging:
     'A CA rotation is in progress: members first trust both CAs, then present the new certificate, and finally stop trusting the old CA. Wait for this to finish.',
   CaChangedAtOnce:
-    "The Secret has a certificate from a CA that the running members do not trust, and they cannot keep their current one because it has expired or the operator's copy was deleted. Put a certificate from the old CA in the Secret, with both CAs in ca.crt, so that the operator can finish the rotation. Alternatively, delete all Pods at once and accept the downtime.",
+    "The Secret has a certificate from a CA that the running members do not trust, and they cannot keep their current one because it has expired or the operator's copy was deleted. Put a certificate from the old CA in the Secret, with both CAs in ca.crt, so that the operator can finish the rotation. Alternatively, if the members have volumes, delete all Pods at once and accept the downtime. An in-memory cluster would lose all its data that way.",
   SecretTaken:
     'A Secret that the operator did not create has the name that it needs for its own copy. Find out who created it, then delete it.',
   TLSHandshakeFailed:

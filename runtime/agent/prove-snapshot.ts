@@ -69,7 +69,7 @@ const readVerifiedManifest = async (
     if (error instanceof StoreError && error.reason === 'NotFound') {
       throw new PermanentError(
         'NotFound',
-        `the manifest of ${store.uri(key)} is missing, and a snapshot without a manifest cannot be used`,
+        `the manifest of ${store.uri(key)} is missing, and a snapshot without a manifest cannot be tested`,
       );
     }
     if (!(error instanceof ManifestUnreadable)) throw error;

@@ -30,8 +30,9 @@ spec:
           description: >-
             EtcdRestore replaces the data of a running EtcdCluster in the same namespace with a snapshot. The operator
             verifies the snapshot first, while the cluster keeps serving. The spec is immutable, so create a new
-            EtcdRestore for each restore. Deleting it before it completes returns the cluster to its previous data.
-            Deleting it afterwards deletes the volumes with the replaced data.
+            EtcdRestore for each restore. Deleting it before the Joining phase cancels the restore and returns the
+            cluster to its previous data. From Joining on, the restore cannot be undone, and deleting it deletes the
+            volumes with the replaced data once all members are serving, unless storage.retention is Retain.
           type: object
           required: [spec]
           properties:
