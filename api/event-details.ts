@@ -1,6 +1,6 @@
 /** Machine-readable details of the operator's Events. They are stored as annotations, so that tools need not parse messages. */
 import { ANNOTATIONS } from './names.ts';
-import { present } from './present.ts';
+import { omitUndefined } from './omit-undefined.ts';
 
 export type EventDetails = {
   /** Names of the members and Pods that the Event is about. */
@@ -14,7 +14,7 @@ export const toAnnotations = (
   { subjects, operation, outcome }: EventDetails = { subjects: [] },
 ): Record<string, string> => ({
   [ANNOTATIONS.eventSubjects]: subjects.join(','),
-  ...present({ [ANNOTATIONS.eventOperation]: operation, [ANNOTATIONS.eventOutcome]: outcome }),
+  ...omitUndefined({ [ANNOTATIONS.eventOperation]: operation, [ANNOTATIONS.eventOutcome]: outcome }),
 });
 
 /** Undefined if the Event comes from another component, or from an operator that predates these annotations. */
@@ -24,7 +24,7 @@ export const fromAnnotations = (annotations: Readonly<Record<string, string>> = 
     ? undefined
     : {
         subjects: subjects.split(',').filter((name) => name !== ''),
-        ...present({
+        ...omitUndefined({
           operation: annotations[ANNOTATIONS.eventOperation],
           outcome: annotations[ANNOTATIONS.eventOutcome],
         }),

@@ -1,7 +1,7 @@
 import { sortedJson } from './sorted-json.ts';
 
 /**
- * 32-bit FNV-1a. It only has to distinguish a few values within one cluster, and an attacker gains nothing from a
+ * 32-bit FNV-1a over code points. It only has to distinguish a few values within one cluster, and an attacker gains nothing from a
  * collision.
  */
 export const fingerprint = (value: unknown): string => {

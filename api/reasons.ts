@@ -159,7 +159,7 @@ export const REASONS = {
   OutOfMemory: 'etcd was OOM-killed. Increase resources.limits.memory in the spec.',
   VolumeEmpty:
     'The member had already joined but its volume is empty, so etcd is not started. The operator replaces the member as long as the others have quorum.',
-  VolumeFull: 'The volume is full. Increase storage.size to three times options.quotaBackendBytes plus 400 MB.',
+  VolumeFull: 'The volume is full. Increase storage.size to about 3.2 times options.quotaBackendBytes plus 200 MB.',
   DataCorrupt:
     'The data on the volume is corrupt, so etcd cannot start. The operator replaces the member as long as the others have quorum. Check the disk.',
   DataDiffers:

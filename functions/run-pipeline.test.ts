@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Compose, Requirements, RunFunctionRequest } from './composing/exchange.ts';
+import type { Compose, Requirements, RunFunctionRequest } from './composing/protocol.ts';
 import { runPipeline, select } from './run-pipeline.ts';
 
 const configMap = (name: string, labels = {}, namespace = 'shop') => ({

@@ -13,7 +13,7 @@ import type {
   RunFunctionResponse,
   State,
   Struct,
-} from './composing/exchange.ts';
+} from './composing/protocol.ts';
 
 /** Returns the objects that a step requires. */
 export type Fetch = (selector: ResourceSelector) => readonly object[];

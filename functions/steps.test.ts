@@ -6,10 +6,10 @@ import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, API_VERSION, memberName } from '../api/names.ts';
-import { present } from '../api/present.ts';
+import { omitUndefined } from '../api/omit-undefined.ts';
 import { fc } from '../test/property.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from './composing/cluster.ts';
-import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/exchange.ts';
+import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/protocol.ts';
 import { INPUT_API_VERSION } from './composing/step-input.ts';
 import { encodeResponse } from './server/run-function.ts';
 import { compose, type StepName, stepNames } from './steps.ts';
@@ -38,7 +38,7 @@ const request = (step: StepName, environment: Environment = {}): RunFunctionRequ
         kind: 'EtcdCluster',
         metadata: { name: 'demo', namespace: 'team-a', uid: UID, generation: 4, ...environment.metadata },
         spec: { version: '3.6.16', ...environment.spec },
-        ...present({ status: environment.status }),
+        ...omitUndefined({ status: environment.status }),
       },
     },
     resources: Object.fromEntries(
@@ -48,7 +48,7 @@ const request = (step: StepName, environment: Environment = {}): RunFunctionRequ
   ...(environment.required === undefined
     ? {}
     : { requiredResources: { members: environment.required.map((resource) => ({ resource })) } }),
-  ...present({ context: environment.context, desired: environment.desired }),
+  ...omitUndefined({ context: environment.context, desired: environment.desired }),
 });
 
 const existing = (ordinal: number, phase?: string, more: { metadata?: object; status?: object } = {}): object => ({
@@ -331,8 +331,8 @@ describe('members', () => {
   test('in-memory storage is added to the memory limit, preserving the Guaranteed QoS class', () => {
     const storage = { medium: 'Memory', size: '512Mi' };
     const resources = (statusRequest: object | undefined) =>
-      pod(compose(request('Members', { spec: { storage, ...present({ resources: statusRequest }) } }))).containers[0]
-        ?.resources;
+      pod(compose(request('Members', { spec: { storage, ...omitUndefined({ resources: statusRequest }) } })))
+        .containers[0]?.resources;
     assert.deepEqual(resources(undefined), { requests: { cpu: '100m', memory: '128Mi' } });
     assert.deepEqual(resources({ limits: { memory: '1Gi' } }), { limits: { memory: '1536Mi' } });
     assert.deepEqual(resources({ limits: { memory: '1Gi' }, requests: { memory: '256Mi' } }), {
@@ -551,7 +551,7 @@ describe('status', () => {
       resource<EtcdMember>(compose(request('Members', { ...settled, spec: options })), 'member-0');
     const observation = (member: EtcdMember, generation: number): Environment => {
       const { metadata, status } = existing(0, 'Voter', { status: { observedGeneration: 1 } }) as EtcdMember;
-      const annotations = present({ annotations: member.metadata.annotations });
+      const annotations = omitUndefined({ annotations: member.metadata.annotations });
       const observed = { ...member, metadata: { ...metadata, ...annotations, generation }, status };
       const desired = { resources: { 'member-0': { resource: of(spec) } } };
       return {

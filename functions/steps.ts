@@ -1,6 +1,6 @@
 import { composeBackup } from './backup/compose.ts';
 import { formatValue } from './composing/cluster.ts';
-import type { Compose, RunFunctionRequest } from './composing/exchange.ts';
+import type { Compose, RunFunctionRequest } from './composing/protocol.ts';
 import { respond } from './composing/response.ts';
 import { INPUT_API_VERSION, stepInput } from './composing/step-input.ts';
 import { composeMembers } from './members/compose.ts';

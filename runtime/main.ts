@@ -9,7 +9,7 @@ import { matchesGlob } from 'node:path';
 import { pino } from 'pino';
 import { toAnnotations } from '../api/event-details.ts';
 import { API_VERSION } from '../api/names.ts';
-import { present } from '../api/present.ts';
+import { omitUndefined } from '../api/omit-undefined.ts';
 import release from '../package.json' with { type: 'json' };
 import { fetchProgress } from './adapters/agent-progress.ts';
 import { computeScheduleTimes } from './adapters/calendar.ts';
@@ -113,7 +113,7 @@ const tracing = await tracingFromEnv(process.env, {
     'service.name': 'etcd-operator-runtime',
     'service.instance.id': identity,
     'k8s.pod.name': identity,
-    ...present({ 'k8s.namespace.name': access.namespace }),
+    ...omitUndefined({ 'k8s.namespace.name': access.namespace }),
   },
   onError: (message) => log.warn({ message }, 'tracing'),
 });

@@ -2,7 +2,7 @@
  * Derives the schema of an EtcdPolicy's `spec.defaults` from the EtcdCluster spec, so that the API server rejects an
  * invalid default when the policy is applied rather than when it first reaches a cluster.
  */
-import { present } from '../api/present.ts';
+import { omitUndefined } from '../api/omit-undefined.ts';
 import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
@@ -24,7 +24,7 @@ const asDefault = (schema: Schema): Schema => {
     .filter(({ rule }) => !rule.includes('oldSelf'))
     .map((rule) => ({
       ...rule,
-      ...present({ message: rule.message?.replaceAll(defaultableFieldPrefix, 'spec.defaults.') }),
+      ...omitUndefined({ message: rule.message?.replaceAll(defaultableFieldPrefix, 'spec.defaults.') }),
     }));
   return {
     ...rest,

@@ -6,7 +6,7 @@ import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../api/generated/etcdquorum.gen.ts';
 import { restartRelevantSpec } from '../api/restart-part.ts';
 import { QUORUM_KEY } from '../functions/composing/cluster-state.ts';
-import type { Struct } from '../functions/composing/exchange.ts';
+import type { Struct } from '../functions/composing/protocol.ts';
 import { changedFields, evaluatePolicies } from '../functions/policy/decide.ts';
 import type { PolicyContribution } from '../functions/policy/effective.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';

@@ -8,7 +8,7 @@ import { Command, Option } from 'commander';
 import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
-import type { Struct } from '../functions/composing/exchange.ts';
+import type { Struct } from '../functions/composing/protocol.ts';
 import { createValidator, type Files, type Manifest, readFiles } from './policy-files.ts';
 import { EMPTY_PREVIEW, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
 import { formatReport, type Line, type Report, summarize } from './policy-report.ts';

@@ -1,7 +1,7 @@
 /** Generates the TypeScript types of one kind, with a named type for each nested object and enum. */
 
 import { compile, type JSONSchema } from 'json-schema-to-typescript';
-import { present } from '../api/present.ts';
+import { omitUndefined } from '../api/omit-undefined.ts';
 import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, type Kind, kubernetesType, type Schema } from './schema.ts';
 
 const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
@@ -74,7 +74,7 @@ export const generateTypes = async (kind: Kind): Promise<string> => {
     kind.composite ? { ...part, properties: { ...part.properties, ...added } } : part;
 
   const schema: JSONSchema = {
-    ...present({ description: kind.schema.description }),
+    ...omitUndefined({ description: kind.schema.description }),
     type: 'object',
     additionalProperties: false,
     required: ['apiVersion', 'kind', 'metadata', 'spec'],

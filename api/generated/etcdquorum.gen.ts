@@ -1254,6 +1254,10 @@ export interface EtcdQuorumConditionDetail {
    */
   unknownMemberID?: string;
   /**
+   * Set with RepairDelayed and RepairExhausted. The reason of the problem that the repairs did not fix.
+   */
+  repairCause?: string;
+  /**
    * True if the data of the members differs and no majority agrees, so the operator cannot repair it.
    */
   noMajority?: boolean;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { RunFunctionResponse } from '../composing/exchange.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';
+import type { RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeBackup, SCHEDULE_KEY } from './compose.ts';
 

@@ -6,7 +6,7 @@ import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
 import { ttlSeconds } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';

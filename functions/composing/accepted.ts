@@ -1,13 +1,13 @@
 /** Decides which changes to an EtcdCluster's spec are applied and which are rejected. */
 
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
 import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
-import type { RunFunctionRequest } from './exchange.ts';
 import { preserveStorage } from './preserve-storage.ts';
 import { preserveTls } from './preserve-tls.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 import { withoutForeignNames } from './shared-issuer.ts';
 
 export type Refusal = {
@@ -58,7 +58,7 @@ const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSp
     kept !== undefined
       ? { ...cluster, spec: { ...cluster.spec, tls: kept.tls } }
       : bootstrapped !== 'no' && mustPostponePeerTls(request, cluster)
-        ? { ...cluster, spec: { ...cluster.spec, tls: present({ client: cluster.spec.tls?.client }) } }
+        ? { ...cluster, spec: { ...cluster.spec, tls: omitUndefined({ client: cluster.spec.tls?.client }) } }
         : cluster;
   const version = hasFinishedBootstrap(observedQuorum(request), cluster)
     ? acceptVersion(request, withTls)

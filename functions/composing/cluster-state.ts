@@ -2,7 +2,7 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { parseOrdinal } from '../../api/names.ts';
 import { asRecord, type Cluster } from './cluster.ts';
 import { findCondition, isConditionTrue, transitionTimes } from './conditions.ts';
-import type { RunFunctionRequest } from './exchange.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 import { activeMembers, existingSlots, isDeleting } from './slots.ts';
 
 export const QUORUM_KEY = 'quorum';

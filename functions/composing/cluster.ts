@@ -2,8 +2,8 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdclust
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { RunFunctionRequest } from './exchange.ts';
 import { convertExtraArgs } from './extra-args.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 
 /**
  * Pipeline context key under which a policy step stores the effective spec as `{spec}`: the user's spec after the
@@ -44,8 +44,8 @@ export type Cluster = {
 };
 
 /** Thrown when a request cannot be rendered. The message names the field, the problem and the fix. */
-export class Unrenderable extends Error {
-  override readonly name = 'Unrenderable';
+export class RenderError extends Error {
+  override readonly name = 'RenderError';
 }
 
 /** Thrown when a policy rejects a new cluster, so that no step composes anything for it. */
@@ -63,22 +63,22 @@ export const DEFAULT_VOLUME_SIZE = '1Gi';
  */
 const MAX_SPEC_LENGTH = 65_536;
 
-/** Throws {@link Unrenderable} if the spec is too long, naming its longest field as the one to shorten. */
+/** Throws {@link RenderError} if the spec is too long, naming its longest field as the one to shorten. */
 const checkLength = (spec: { readonly [key: string]: unknown }): void => {
   const lengths = Object.entries(spec).map(([key, value]) => ({ key, length: JSON.stringify(value)?.length ?? 0 }));
   const total = lengths.reduce((sum, { length }) => sum + length, 0);
   if (total <= MAX_SPEC_LENGTH) return;
   const [longest] = lengths.toSorted((a, b) => b.length - a.length);
-  throw new Unrenderable(
+  throw new RenderError(
     `spec is ${total} characters long as JSON, but at most ${MAX_SPEC_LENGTH} can be copied to every member; shorten spec.${longest?.key} (${longest?.length} characters)`,
   );
 };
 
-/** The EtcdCluster with its effective spec. Throws {@link Unrenderable} or {@link BlockedByPolicyError}. */
+/** The EtcdCluster with its effective spec. Throws {@link RenderError} or {@link BlockedByPolicyError}. */
 export const parseCluster = (request: RunFunctionRequest): Cluster => {
   // An empty response would make Crossplane delete a running cluster's objects. A fatal result changes nothing.
   if (getPolicyResult(request).pending === true) {
-    throw new Unrenderable(
+    throw new RenderError(
       'the spec has not been evaluated against the EtcdPolicies because the Policy step did not receive its required resources; use Crossplane 2.4 or later',
     );
   }
@@ -91,7 +91,7 @@ const effectiveSpec = (request: RunFunctionRequest): unknown => asRecord(request
 /** Whether a policy has rejected a new cluster. An effective spec from a custom function does not override this. */
 export const isBlockedByPolicy = (request: RunFunctionRequest): boolean => getPolicyResult(request).blocked === true;
 
-/** The EtcdCluster as the user wrote it, without policies applied. Throws {@link Unrenderable}. */
+/** The EtcdCluster as the user wrote it, without policies applied. Throws {@link RenderError}. */
 export const clusterAsWritten = (request: RunFunctionRequest): Cluster => parseClusterWith(request, undefined);
 
 const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Cluster => {
@@ -99,12 +99,12 @@ const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Clus
   const metadata = asRecord(cluster.metadata);
   const name = metadata.name;
   if (typeof name !== 'string' || name === '') {
-    throw new Unrenderable(
+    throw new RenderError(
       'the composite resource has no metadata.name; run this step in a Composition for EtcdCluster',
     );
   }
   if (name.length > MAX_CLUSTER_NAME_LENGTH) {
-    throw new Unrenderable(
+    throw new RenderError(
       `metadata.name is ${name.length} characters long, which would make Pod names too long for DNS; use at most ${MAX_CLUSTER_NAME_LENGTH} characters`,
     );
   }
@@ -114,17 +114,17 @@ const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Clus
     checkFieldTypes(rawSpec, effective === undefined ? 'spec' : 'spec in the effective spec'),
   );
   if (refused.length > 0) {
-    throw new Unrenderable(
+    throw new RenderError(
       `spec.extraArgs has unsupported flags or values: ${refused.join(', ')}; see docs/guides/migration.md#manifest-compatibility`,
     );
   }
   const version: unknown = spec.version;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) {
-    throw new Unrenderable(`spec.version is ${formatValue(version)}; set it to an etcd version such as 3.6.1`);
+    throw new RenderError(`spec.version is ${formatValue(version)}; set it to an etcd version such as 3.6.1`);
   }
   const replicas: unknown = spec.replicas ?? DEFAULT_REPLICAS;
   if (typeof replicas !== 'number' || !Number.isInteger(replicas) || replicas < 0 || replicas > MAX_REPLICAS) {
-    throw new Unrenderable(`spec.replicas is ${formatValue(replicas)}; set it to an integer from 0 to ${MAX_REPLICAS}`);
+    throw new RenderError(`spec.replicas is ${formatValue(replicas)}; set it to an integer from 0 to ${MAX_REPLICAS}`);
   }
   const namespace = metadata.namespace;
   const uid = metadata.uid;
@@ -252,7 +252,7 @@ const checkFieldTypes = (spec: { readonly [key: string]: unknown }, source: stri
     const value = asRecord(parent)[key];
     if (value === undefined ? parent === undefined || !required : hasType[fieldType](value)) continue;
     const [head, ...tail] = source.split(' ');
-    throw new Unrenderable(
+    throw new RenderError(
       `${[`${head}.${path}`, ...tail].join(' ')} is ${formatValue(value)}; it must be ${fieldType}`,
     );
   }

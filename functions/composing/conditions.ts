@@ -1,6 +1,6 @@
 import type { ConditionType } from '../../api/conditions.ts';
 import { asRecord } from './cluster.ts';
-import type { ConditionStatus } from './exchange.ts';
+import type { ConditionStatus } from './protocol.ts';
 
 /** The operator's condition types, plus those read from Crossplane, CRDs and cert-manager. */
 type KnownType = ConditionType | 'Responsive' | 'Established' | 'Issuing';

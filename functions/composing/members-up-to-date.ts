@@ -5,7 +5,7 @@
 import { ANNOTATIONS } from '../../api/names.ts';
 import { asRecord } from './cluster.ts';
 import { isConditionTrue } from './conditions.ts';
-import type { RunFunctionRequest } from './exchange.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 
 const specFingerprint = (object: unknown): unknown =>
   asRecord(asRecord(asRecord(object).metadata).annotations)[ANNOTATIONS.specHash];

@@ -1,6 +1,6 @@
 import { API_VERSION } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
-import type { Resource } from './exchange.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
+import type { Resource } from './protocol.ts';
 
 /** The EtcdCluster `demo` as Crossplane passes it to a step. */
 export const observedCluster = (spec: object, status?: object): Resource => ({
@@ -9,6 +9,6 @@ export const observedCluster = (spec: object, status?: object): Resource => ({
     kind: 'EtcdCluster',
     metadata: { name: 'demo', namespace: 'team-a' },
     spec: { version: '3.6.16', ...spec },
-    ...present({ status }),
+    ...omitUndefined({ status }),
   },
 });

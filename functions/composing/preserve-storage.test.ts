@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from './cluster.ts';
-import type { Condition, RunFunctionRequest } from './exchange.ts';
 import { observedCluster } from './observed-cluster.fixture.ts';
+import type { Condition, RunFunctionRequest } from './protocol.ts';
 import { INPUT_API_VERSION } from './step-input.ts';
 
 const ID = 'ef37ad9dc622a7c4';
@@ -50,7 +50,7 @@ const BOOTSTRAPPED = { phase: 'Bootstrapping', clusterID: ID };
 const storageOf = (objects: Observed) => {
   const member = asRecord(asRecord(objects['member-0']).spec);
   const volume = asRecord(asRecord(member.volumeClaimTemplate).spec);
-  return present({
+  return omitUndefined({
     quorum: asRecord(asRecord(objects.quorum).spec).medium,
     member: asRecord(member.storage).medium,
     class: volume.storageClassName,

@@ -5,11 +5,11 @@
  */
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
 import { DATA_VOLUME } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { compare } from '../../api/quantity.ts';
 import { asRecord, type Cluster, clusterAsWritten, DEFAULT_VOLUME_SIZE } from './cluster.ts';
 import { hasBootstrapped, isNonEmptyString, observedQuorum } from './cluster-state.ts';
-import type { RunFunctionRequest } from './exchange.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 import { activeMembers } from './slots.ts';
 
 export type PreservedStorage = { readonly storage: EtcdClusterStorage; readonly refusal: string | undefined };
@@ -35,7 +35,7 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
   // Only report fields that the user set, since the user cannot revert a value that comes from a policy.
   const refused = changed.filter((field) => written[field] !== undefined && written[field] === desired[field]);
   return {
-    storage: { ...rest, ...present({ medium, storageClassName, size, ...kept }) },
+    storage: { ...rest, ...omitUndefined({ medium, storageClassName, size, ...kept }) },
     refusal: bootstrapped === 'yes' && refused.length > 0 ? rejectionMessage(refused, desired, existing) : undefined,
   };
 };

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';
 import { composeTls } from '../tls/compose.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from './cluster.ts';
-import type { Compose, Condition, RunFunctionRequest } from './exchange.ts';
 import { observedCluster } from './observed-cluster.fixture.ts';
+import type { Compose, Condition, RunFunctionRequest } from './protocol.ts';
 import { INPUT_API_VERSION } from './step-input.ts';
 
 type Tls = NonNullable<EtcdClusterSpec['tls']>;
@@ -45,7 +45,7 @@ const buildRequest = (
 ): RunFunctionRequest => ({
   input: { apiVersion: INPUT_API_VERSION, kind: step },
   observed: {
-    composite: observedCluster(spec, present({ clusterID: options.clusterID })),
+    composite: observedCluster(spec, omitUndefined({ clusterID: options.clusterID })),
     resources: Object.fromEntries(Object.entries(options.observed ?? {}).map(([key, resource]) => [key, { resource }])),
   },
   ...(options.effective === undefined
@@ -78,7 +78,7 @@ describe('TLS in a running cluster', () => {
     for (const [peerMode, peer] of Object.entries(PEER)) {
       if (client === undefined && peer === undefined) continue;
       test(`is kept when a policy removes it, and the rejection names the field (client ${clientMode}, peer ${peerMode})`, () => {
-        const tls = present({ client, peer });
+        const tls = omitUndefined({ client, peer });
         const observed = running(rendered({}, { effective: { tls } }));
         const before = rendered({}, { observed, effective: { tls }, clusterID: ID });
         assert.deepEqual(rendered({}, { observed, effective: {}, clusterID: ID }), before);
@@ -167,7 +167,7 @@ describe('TLS in a running cluster', () => {
       const tls = { client: CLIENT['from Secrets, mutual'], peer: PEER.issued };
       const { quorum: _, ...observed } = rendered({ tls }, {});
       const rest = { tls: { peer: PEER.issued } };
-      const { results } = composeMembers(buildRequest('Members', rest, { observed, ...present({ clusterID }) }));
+      const { results } = composeMembers(buildRequest('Members', rest, { observed, ...omitUndefined({ clusterID }) }));
       assert.deepEqual(
         results?.map(({ severity }) => severity),
         ['Fatal'],

@@ -11,17 +11,17 @@ import type {
 } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
-import { asRecord, type Cluster, Unrenderable } from './cluster.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
+import { asRecord, type Cluster, RenderError } from './cluster.ts';
 import { CERTIFICATES_KEY, isNonEmptyString, observedQuorum } from './cluster-state.ts';
-import type { RunFunctionRequest } from './exchange.ts';
+import type { RunFunctionRequest } from './protocol.ts';
 import { activeMembers } from './slots.ts';
 import { resolveTls } from './transport-security.ts';
 
 export type PreservedTls = { readonly tls: EtcdClusterTls; readonly refusal: string };
 
 /**
- * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link Unrenderable} if the EtcdQuorum
+ * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link RenderError} if the EtcdQuorum
  * is lost or not yet adopted from an orphaned cluster, because only the EtcdQuorum names all the Secrets.
  */
 export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): PreservedTls | undefined => {
@@ -30,7 +30,7 @@ export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): Pres
   const desired = cluster.spec.tls ?? {};
   const missing = quorum === undefined ? missingTlsFields(request, cluster) : [];
   if (missing.length > 0) {
-    throw new Unrenderable(
+    throw new RenderError(
       `this cluster's members use TLS, but the EtcdCluster has no ${missing.join(' and no ')}, and members without TLS could not reach the ` +
         'others. Add the field back to the EtcdCluster or to the policy that provided it',
     );
@@ -40,12 +40,12 @@ export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): Pres
     desired.client === undefined || dropsMutual ? recordedClient(request, cluster, existing.client) : undefined;
   const peer = desired.peer === undefined ? recordedPeer(request, cluster, existing.peer) : undefined;
   if (client === undefined && peer === undefined) return undefined;
-  if (dropsMutual) return { tls: { ...desired, ...present({ client, peer }) }, refusal: MUTUAL_TLS_DROPPED };
+  if (dropsMutual) return { tls: { ...desired, ...omitUndefined({ client, peer }) }, refusal: MUTUAL_TLS_DROPPED };
   const removed = [client === undefined ? [] : ['spec.tls.client'], peer === undefined ? [] : ['spec.tls.peer']].flat();
   return {
     tls: {
       ...desired,
-      ...present({ client, peer }),
+      ...omitUndefined({ client, peer }),
     },
     refusal:
       `${removed.join(' and ')} cannot be removed from a running cluster: clients that require TLS could no longer connect, and ` +

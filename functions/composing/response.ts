@@ -1,6 +1,6 @@
-import { present } from '../../api/present.ts';
-import { BlockedByPolicyError, Unrenderable } from './cluster.ts';
-import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from './exchange.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
+import { BlockedByPolicyError, RenderError } from './cluster.ts';
+import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from './protocol.ts';
 
 /** What a step adds to the response. */
 export type Contribution = Omit<RunFunctionResponse, 'tag' | 'desired' | 'context'> & {
@@ -18,14 +18,14 @@ export const respond = (
 ): RunFunctionResponse => {
   const before = request.desired;
   return {
-    ...present({ tag: request.tag }),
+    ...omitUndefined({ tag: request.tag }),
     desired: {
       ...(before?.composite === undefined && composite === undefined
         ? {}
         : { composite: { ...before?.composite, ...composite } }),
       resources: { ...before?.resources, ...resources },
     },
-    ...present({ context: request.context }),
+    ...omitUndefined({ context: request.context }),
     ...rest,
   };
 };
@@ -38,7 +38,7 @@ export const respondFatal = (request: RunFunctionRequest, reason: string, messag
   respond(request, { results: [{ severity: 'Fatal', message, reason }] });
 
 /**
- * Turns {@link Unrenderable} into a fatal result and {@link BlockedByPolicyError} into a response that adds nothing. Any other
+ * Turns {@link RenderError} into a fatal result and {@link BlockedByPolicyError} into a response that adds nothing. Any other
  * error is a bug and is rethrown.
  */
 export const handleRenderErrors =
@@ -48,7 +48,7 @@ export const handleRenderErrors =
       return compose(request);
     } catch (error) {
       if (error instanceof BlockedByPolicyError) return respond(request, {});
-      if (error instanceof Unrenderable) return respondFatal(request, 'Unrenderable', error.message);
+      if (error instanceof RenderError) return respondFatal(request, 'Unrenderable', error.message);
       throw error;
     }
   };

@@ -1,7 +1,7 @@
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION, LABELS, memberName, parseOrdinal } from '../../api/names.ts';
 import { asRecord, type Cluster } from './cluster.ts';
-import type { ResourceSelector, RunFunctionRequest } from './exchange.ts';
+import type { ResourceSelector, RunFunctionRequest } from './protocol.ts';
 
 /** Name of the requirement that fetches every EtcdMember with the cluster's label. */
 export const MEMBERS_REQUIRED = 'members';

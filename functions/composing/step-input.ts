@@ -1,5 +1,5 @@
-import { asRecord, formatValue, Unrenderable } from './cluster.ts';
-import type { RunFunctionRequest, Struct } from './exchange.ts';
+import { asRecord, formatValue, RenderError } from './cluster.ts';
+import type { RunFunctionRequest, Struct } from './protocol.ts';
 
 export const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';
 
@@ -18,7 +18,7 @@ export const checkRenderVersion = (request: RunFunctionRequest): number => {
   if (typeof version === 'number' && Number.isInteger(version) && version >= 1 && version <= NEWEST_RENDER_VERSION) {
     return version;
   }
-  throw new Unrenderable(
+  throw new RenderError(
     `the step's input.renderVersion is ${formatValue(version)}, but this function only supports 1 to ${NEWEST_RENDER_VERSION}; ` +
       'install the function package that matches this Composition',
   );

@@ -7,7 +7,7 @@ import type {
   EtcdQuorumTlsPeer,
 } from '../../api/generated/etcdquorum.gen.ts';
 import { certificateSecretName } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Cluster } from './cluster.ts';
 
 /** Undefined if the spec has no TLS. */
@@ -15,7 +15,7 @@ export const resolveTls = (cluster: Cluster): EtcdQuorumTls | undefined => {
   const client = clientTls(cluster);
   const peer = peerTls(cluster);
   if (client === undefined && peer === undefined) return undefined;
-  return present({ client, peer });
+  return omitUndefined({ client, peer });
 };
 
 const clientTls = (cluster: Cluster): EtcdQuorumTlsClient | undefined => {

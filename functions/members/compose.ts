@@ -5,7 +5,7 @@ import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { acceptSpec } from '../composing/accepted.ts';
 import { additionalMetadataOf, buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, getPolicyResult, parseCluster } from '../composing/cluster.ts';
@@ -18,8 +18,8 @@ import {
   ttlSeconds,
 } from '../composing/cluster-state.ts';
 import { isConditionTrue } from '../composing/conditions.ts';
-import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
+import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import {
   desiredOrdinals,
@@ -116,11 +116,11 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         replicas: cluster.replicas,
         version: cluster.version,
         medium: isMemory(cluster) ? 'Memory' : '',
-        ...present({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
+        ...omitUndefined({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
         ...tlsAndAuth(cluster),
-        ...present({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),
+        ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),
         ...(cluster.spec.bootstrap?.restore === undefined ? {} : { restore: cluster.spec.bootstrap.restore }),
-        ...present({ recovery: cluster.spec.recovery, takeover: takeoverSpec(cluster) }),
+        ...omitUndefined({ recovery: cluster.spec.recovery, takeover: takeoverSpec(cluster) }),
       },
     } satisfies EtcdQuorum,
     ready: isConditionTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
@@ -130,7 +130,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
 const tlsAndAuth = (cluster: Cluster): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
   const tls = resolveTls(cluster);
   const auth = resolveAuth(cluster);
-  return present({ tls, auth });
+  return omitUndefined({ tls, auth });
 };
 
 const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
@@ -144,7 +144,7 @@ const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
             client: {
               secretName: client.serverSecretName,
               mutual: client.mutual,
-              ...present({ clientCASecretName: client.clientCASecretName }),
+              ...omitUndefined({ clientCASecretName: client.clientCASecretName }),
             },
           }),
       ...(peer === undefined ? {} : { peer: { secretName: peer.secretName } }),
@@ -158,7 +158,7 @@ const DEFAULT_RETAIN_FOR = '3d';
 const retentionSettings = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
   const { storage = {} } = cluster.spec;
   const { retention, retainFor = retention === undefined ? DEFAULT_RETAIN_FOR : undefined } = storage;
-  return { retention: retention ?? 'Delete', ...(isMemory(cluster) ? {} : present({ retainFor })) };
+  return { retention: retention ?? 'Delete', ...(isMemory(cluster) ? {} : omitUndefined({ retainFor })) };
 };
 
 const memberSpec = (
@@ -175,7 +175,7 @@ const memberSpec = (
     ...memberOptions(cluster, rendering),
     ...memberTls(cluster),
     template: memberTemplate(cluster, name, imageRepository, rendering),
-    ...present({ volumeClaimTemplate: volumeClaimTemplate(cluster, name) }),
+    ...omitUndefined({ volumeClaimTemplate: volumeClaimTemplate(cluster, name) }),
   };
 };
 
@@ -184,7 +184,7 @@ const memberOptions = (
   { quota = ETCD_DEFAULT_QUOTA }: Rendering,
 ): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> =>
   options?.quotaBackendBytes !== undefined || quota === ETCD_DEFAULT_QUOTA
-    ? present({ options })
+    ? omitUndefined({ options })
     : { options: { ...options, quotaBackendBytes: quota }, derivedQuota: true };
 
 const member = (

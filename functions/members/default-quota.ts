@@ -4,7 +4,7 @@ import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
 import { quantityToNumber } from '../../api/quantity.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
-import type { RunFunctionRequest } from '../composing/exchange.ts';
+import type { RunFunctionRequest } from '../composing/protocol.ts';
 
 /** The quota that fits the cluster's volumes. Undefined if the spec sets a quota, or its size is not a quantity. */
 export const derivedQuota = ({ spec }: Cluster): number | undefined => {

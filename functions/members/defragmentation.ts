@@ -5,7 +5,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { RunFunctionRequest } from '../composing/exchange.ts';
+import type { RunFunctionRequest } from '../composing/protocol.ts';
 import type { Contribution } from '../composing/response.ts';
 
 export const DEFRAG_KEY = 'defragmentation';

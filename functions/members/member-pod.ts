@@ -26,7 +26,7 @@ import {
   PORTS,
   peerServiceName,
 } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { isEqual, sum } from '../../api/quantity.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
@@ -124,7 +124,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
         labelSelector: { matchLabels: memberSelector(cluster.name) },
       },
     ],
-    ...present({
+    ...omitUndefined({
       tolerations: spec.tolerations,
       nodeSelector: spec.nodeSelector,
       priorityClassName: spec.priorityClassName,
@@ -282,7 +282,7 @@ export const volumeClaimTemplate = (cluster: Cluster, member: string): EtcdMembe
       accessModes: ['ReadWriteOnce'],
       resources: { requests: { storage: storageSize(cluster) } },
       // An empty class name differs from an unset one: it disables dynamic provisioning.
-      ...present({ storageClassName }),
+      ...omitUndefined({ storageClassName }),
     },
   };
 };

@@ -10,11 +10,11 @@ import { equalJson } from '../../api/equal-json.ts';
 import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasBootstrapped, isNonEmptyString, isSettled, observedQuorum } from '../composing/cluster-state.ts';
-import type { RunFunctionRequest } from '../composing/exchange.ts';
+import type { RunFunctionRequest } from '../composing/protocol.ts';
 import { existingSlots, isDeleting } from '../composing/slots.ts';
 import { derivedQuota, hasFoundData, mayExceedQuota, maySoonExceedQuota, wasBootstrapped } from './default-quota.ts';
 import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
@@ -60,13 +60,13 @@ export const chooseRendering = (
     quota === undefined || !(isForeign || mayExceedQuota(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => toRecord(rendering).pod === rendering.pod;
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
-  const derived = present({ quota: derivedQuota(cluster) });
+  const derived = omitUndefined({ quota: derivedQuota(cluster) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
   // Removing the annotation cancels an unfinished restart and otherwise has no effect.
   const unfinished = isSettled(request, cluster) ? undefined : existing?.previous;
   const restart = restartRequest(request) ?? (unfinished ?? existing?.current)?.restart;
-  const newest = toRecord({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
+  const newest = toRecord({ template: NEWEST_TEMPLATE, ...omitUndefined({ restart }), ...quota });
   if (existing === undefined) return { current: newest };
 
   const { current, previous } = existing;
@@ -82,7 +82,7 @@ export const chooseRendering = (
     return { current: previous };
   }
   const isSame = equalJson(renderingSettings(newest), renderingSettings(current));
-  return { current: newest, ...present({ previous: previous ?? (isSame ? undefined : current) }) };
+  return { current: newest, ...omitUndefined({ previous: previous ?? (isSame ? undefined : current) }) };
 };
 
 /** Lifts the quota while a restore or recovery may exceed it. The annotation keeps it in case the operation fails. */
@@ -112,7 +112,7 @@ export const hasStartedEmpty = (request: RunFunctionRequest, cluster: Cluster): 
 
 const renderingSettings = ({ template, restart, quota }: Rendering): Rendering => ({
   template,
-  ...present({ restart, quota }),
+  ...omitUndefined({ restart, quota }),
 });
 
 const matchesSpec =
@@ -173,7 +173,7 @@ const parsedAnnotation = (object: object | undefined): { readonly [key: string]:
 const readAnnotation = (object: object | undefined): ChosenRendering | undefined => {
   const value = parsedAnnotation(object);
   const current = readRecord(value);
-  return current === undefined ? undefined : { current, ...present({ previous: readRecord(value.previous) }) };
+  return current === undefined ? undefined : { current, ...omitUndefined({ previous: readRecord(value.previous) }) };
 };
 
 const isPositiveInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
@@ -184,7 +184,7 @@ const readRecord = (value: unknown): RenderingRecord | undefined => {
   return {
     // After an operator rollback, the annotation may name a template version that this release does not have.
     template: Math.min(template, NEWEST_TEMPLATE),
-    ...present({
+    ...omitUndefined({
       restart: isNonEmptyString(restart) ? restart : undefined,
       quota: isPositiveInteger(quota) ? quota : undefined,
     }),

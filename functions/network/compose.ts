@@ -9,11 +9,11 @@ import {
   peerServiceName,
   voterSelector,
 } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
-import { type Cluster, formatValue, parseCluster, Unrenderable } from '../composing/cluster.ts';
+import { type Cluster, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, ttlSeconds } from '../composing/cluster-state.ts';
-import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Compose, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
@@ -65,7 +65,7 @@ const RUNTIME_NAMESPACE = 'etcd-operator-system';
 const runtimeNamespace = (request: RunFunctionRequest): string => {
   const namespace = stepInput(request).runtimeNamespace ?? RUNTIME_NAMESPACE;
   if (isNonEmptyString(namespace)) return namespace;
-  throw new Unrenderable(
+  throw new RenderError(
     `the step's input.runtimeNamespace is ${formatValue(namespace)}; set it to the namespace of the etcd-operator-runtime Deployment`,
   );
 };
@@ -113,6 +113,6 @@ const clientService = (cluster: Cluster, exists: boolean): Service => ({
     type: 'ClusterIP',
     selector: voterSelector(cluster.name),
     ports: [{ name: 'client', port: PORTS.client, targetPort: PORTS.client, protocol: 'TCP' }],
-    ...present({ trafficDistribution: exists ? trafficDistribution(cluster) : undefined }),
+    ...omitUndefined({ trafficDistribution: exists ? trafficDistribution(cluster) : undefined }),
   },
 });

@@ -15,7 +15,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { CONTAINER, LABELS, PORTS } from '../../api/names.ts';
 import { snapshotJob } from '../../runtime/core/snapshots/snapshot-job.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
-import type { RunFunctionResponse } from '../composing/exchange.ts';
+import type { RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeNetwork } from './compose.ts';

@@ -6,7 +6,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { EFFECTIVE_SPEC_KEY } from '../composing/cluster.ts';
-import type { Compose, Resource } from '../composing/exchange.ts';
+import type { Compose, Resource } from '../composing/protocol.ts';
 import type { PipelineResult } from '../run-pipeline.ts';
 import { compose, stepOf } from '../steps.ts';
 import { POLICY_CRD } from './pipeline.ts';

@@ -3,7 +3,7 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdclust
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import {
   asRecord,
   type Cluster,
@@ -12,11 +12,11 @@ import {
   formatValue,
   POLICY_RESULT_KEY,
   type PolicyResult,
-  Unrenderable,
+  RenderError,
 } from '../composing/cluster.ts';
 import { hasBootstrapped, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { Compose, ResourceSelector, RunFunctionRequest, Struct } from '../composing/exchange.ts';
+import type { Compose, ResourceSelector, RunFunctionRequest, Struct } from '../composing/protocol.ts';
 import { handleRenderErrors, respond, respondFatal } from '../composing/response.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
@@ -72,14 +72,14 @@ export const composePolicy: Compose = handleRenderErrors((request) => {
           status: { ...asRecord(before.status), ...(isEmpty(verdict.status) ? {} : { policy: verdict.status }) },
         },
       },
-      conditions: [{ type, status, reason, ...present({ message }) }],
+      conditions: [{ type, status, reason, ...omitUndefined({ message }) }],
       requirements: { resources },
       // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event for a corrected policy.
-      ...present({ ttlSeconds: verdict.refusal === undefined ? undefined : 60 }),
+      ...omitUndefined({ ttlSeconds: verdict.refusal === undefined ? undefined : 60 }),
     }),
     context: contextWith(
       request,
-      present({
+      omitUndefined({
         blocked: spec === undefined ? (true as const) : undefined,
         refusal: verdict.refusal,
         accepted: shouldPersist ? (verdict.accepted as PolicyResult['accepted']) : undefined,
@@ -104,7 +104,7 @@ const requiredObjects = (request: RunFunctionRequest, name: string): object[] =>
   (request.requiredResources?.[name] ?? []).flatMap(({ resource }) => resource ?? []);
 
 /**
- * Throws {@link Unrenderable} if a policy selects on labels and the Namespace was not found, which happens while a new
+ * Throws {@link RenderError} if a policy selects on labels and the Namespace was not found, which happens while a new
  * Namespace is missing from Crossplane's cache. Crossplane then changes nothing and retries.
  */
 const namespaceLabels = (
@@ -115,7 +115,7 @@ const namespaceLabels = (
   const [namespace] = requiredObjects(request, REQUIRED.namespace);
   const selecting = policies.find(({ spec }) => !isEmpty(spec.match?.namespaces ?? {}));
   if (namespace === undefined && selecting !== undefined) {
-    throw new Unrenderable(
+    throw new RenderError(
       `Namespace ${formatValue(cluster.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
     );
   }

@@ -2,7 +2,7 @@
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { asRecord, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
@@ -81,7 +81,7 @@ const isEdited = (accepted: Accepted, cluster: EtcdClusterSpec): boolean =>
 const toContribution = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy): PolicyContribution => ({
   name: metadata.name ?? '',
   order,
-  ...present({ defaults, patches }),
+  ...omitUndefined({ defaults, patches }),
 });
 
 const hasDefaultsOrPatches = ({ defaults, patches }: PolicyContribution): boolean =>
@@ -109,7 +109,7 @@ const preserveVolumes = (before: Accepted, after: Accepted): ResolvedSpec => {
   const storage = effective.spec.storage ?? {};
   const { storageClassName: _, ...rest } = storage;
   const isSmaller = compare(storage.size ?? DEFAULT_VOLUME_SIZE, size) < 0;
-  const kept = { ...rest, ...present({ storageClassName }), ...(isSmaller ? { size } : {}) };
+  const kept = { ...rest, ...omitUndefined({ storageClassName }), ...(isSmaller ? { size } : {}) };
   return equalJson(kept, storage)
     ? { accepted, effective }
     : { accepted, effective: { ...effective, spec: { ...effective.spec, storage: kept } } };
@@ -185,7 +185,7 @@ const buildDecision = (
       spec: undefined,
       accepted: undefined,
       refusal,
-      compliance: { status: 'False', reason: 'PolicyViolated', ...present({ message: refusal?.message }) },
+      compliance: { status: 'False', reason: 'PolicyViolated', ...omitUndefined({ message: refusal?.message }) },
       status: { matched: names },
     };
   }

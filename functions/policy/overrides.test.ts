@@ -7,7 +7,7 @@ import type {
   EtcdPolicyPatchTarget,
 } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Resource } from '../composing/exchange.ts';
+import type { Resource } from '../composing/protocol.ts';
 import type { PipelineResult } from '../run-pipeline.ts';
 import { policy, reconcile } from './policy.fixture.ts';
 

@@ -5,7 +5,7 @@ import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
 import type { Refusal } from '../composing/accepted.ts';
 import { asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
-import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
+import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { existingSlots, hasMembers } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';

@@ -4,7 +4,7 @@ import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from '../composing/cluster.ts';
-import type { Resource, Struct } from '../composing/exchange.ts';
+import type { Resource, Struct } from '../composing/protocol.ts';
 import { type Fetch, runPipeline, select } from '../run-pipeline.ts';
 import { compose } from '../steps.ts';
 

@@ -1,7 +1,7 @@
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Resource } from '../composing/exchange.ts';
+import type { Resource } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { type PipelineResult, runPipeline, select } from '../run-pipeline.ts';
 import { compose, type StepName } from '../steps.ts';

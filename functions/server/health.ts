@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Registry } from 'prom-client';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Address } from './options.ts';
 
 /** Starts a plain HTTP server. Rejects if it cannot listen on the address. */
 const serve = async (address: Address, listener: RequestListener): Promise<Server> => {
   const server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000, keepAliveTimeout: 5_000 }, listener);
-  server.listen({ port: address.port, ...present({ host: address.host }) });
+  server.listen({ port: address.port, ...omitUndefined({ host: address.host }) });
   await once(server, 'listening');
   // Drop clients that do not speak HTTP. By default, Node.js would respond with 400 first.
   server.on('clientError', (_error, socket) => socket.destroy());

@@ -8,8 +8,8 @@ import { after, before, describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { pino } from 'pino';
-import { present } from '../../api/present.ts';
-import type { Compose } from '../composing/exchange.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
+import type { Compose } from '../composing/protocol.ts';
 import {
   type CertificateAuthority,
   CLIENT_AUTH,
@@ -29,7 +29,7 @@ const log = pino({ level: 'silent' });
 const path = (version: string) => `/apiextensions.fn.proto.${version}.FunctionRunnerService/RunFunction`;
 const REQUEST = Buffer.from([0x0a, 0x03, 0x0a, 0x01, 0x74]); // meta { tag: "t" }
 
-const echo: Compose = (request) => ({ ...present({ tag: request.tag }), ttlSeconds: 60 });
+const echo: Compose = (request) => ({ ...omitUndefined({ tag: request.tag }), ttlSeconds: 60 });
 
 type Peer = { readonly identity: Identity | undefined; readonly trusts: CertificateAuthority };
 

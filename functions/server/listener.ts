@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Logger } from 'pino';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { type RejectionReason, verifyClientCertificate } from './client-certificates.ts';
 import type { Metrics } from './metrics.ts';
 import { type Address, formatAddress } from './options.ts';
@@ -148,7 +148,7 @@ export const listen = async (
   });
 
   const { host, port } = options.address;
-  server.listen({ port, ...present({ host }) });
+  server.listen({ port, ...omitUndefined({ host }) });
   await once(server, 'listening');
   let listenerError: Error | undefined;
   server.on('error', (error) => {
@@ -186,7 +186,7 @@ export const listen = async (
     () => {
       loading = (loading ?? Promise.resolve()).then(reload);
     },
-    { signal: stop.signal, ...present({ pollMs: options.pollMs }) },
+    { signal: stop.signal, ...omitUndefined({ pollMs: options.pollMs }) },
   );
 
   return {

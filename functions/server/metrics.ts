@@ -6,7 +6,7 @@ import registerMemory from 'prom-client/lib/metrics/osMemoryHeap.js';
 import registerCpu from 'prom-client/lib/metrics/processCpuTotal.js';
 import registerStartTime from 'prom-client/lib/metrics/processStartTime.js';
 import Registry from 'prom-client/lib/registry.js';
-import type { Severity } from '../composing/exchange.ts';
+import type { Severity } from '../composing/protocol.ts';
 import type { StepName } from '../steps.ts';
 import type { RejectionReason } from './client-certificates.ts';
 

@@ -14,7 +14,7 @@ import {
   Status,
 } from '@crossplane-org/function-sdk-typescript';
 import type { ServiceDefinition } from '@grpc/grpc-js';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type {
   Requirements,
   Resource,
@@ -22,7 +22,7 @@ import type {
   RunFunctionRequest,
   RunFunctionResponse,
   State,
-} from '../composing/exchange.ts';
+} from '../composing/protocol.ts';
 
 const readiness = { True: Ready.READY_TRUE, False: Ready.READY_FALSE };
 const severities = {
@@ -42,7 +42,7 @@ const mapValues = <T, U>(map: { readonly [key: string]: T }, change: (value: T) 
 /** Throws if the bytes are not a RunFunctionRequest. */
 export const decodeRequest = (bytes: Buffer): RunFunctionRequest => {
   const { meta, observed, desired, input, context, requiredResources } = RunFunctionRequestMessage.decode(bytes);
-  return present({
+  return omitUndefined({
     tag: meta?.tag,
     observed: observed && readState(observed),
     desired: desired && readState(desired),
@@ -53,10 +53,10 @@ export const decodeRequest = (bytes: Buffer): RunFunctionRequest => {
 };
 
 const readState = ({ composite, resources }: StateMessage): State =>
-  present({ composite: composite && readResource(composite), resources: mapValues(resources, readResource) });
+  omitUndefined({ composite: composite && readResource(composite), resources: mapValues(resources, readResource) });
 
 const readResource = ({ resource, connectionDetails, ready }: ResourceMessage): Resource => ({
-  ...present({ resource }),
+  ...omitUndefined({ resource }),
   connectionDetails,
   ...(ready === Ready.READY_TRUE ? { ready: 'True' } : ready === Ready.READY_FALSE ? { ready: 'False' } : {}),
 });
@@ -64,10 +64,10 @@ const readResource = ({ resource, connectionDetails, ready }: ResourceMessage): 
 export const encodeResponse = (response: RunFunctionResponse): Buffer => {
   const { tag = '', ttlSeconds, desired, results = [], context, requirements, conditions = [] } = response;
   const message = RunFunctionResponseMessage.fromPartial({
-    meta: { tag, ...present({ ttl: ttlSeconds === undefined ? undefined : { seconds: ttlSeconds } }) },
+    meta: { tag, ...omitUndefined({ ttl: ttlSeconds === undefined ? undefined : { seconds: ttlSeconds } }) },
     results: results.map((result) => ({ ...result, severity: severities[result.severity] })),
     conditions: conditions.map((condition) => ({ ...condition, status: statuses[condition.status] })),
-    ...present({
+    ...omitUndefined({
       desired: desired && writeState(desired),
       context,
       requirements: requirements && writeRequirements(requirements),
@@ -77,10 +77,10 @@ export const encodeResponse = (response: RunFunctionResponse): Buffer => {
 };
 
 const writeState = ({ composite, resources = {} }: State) =>
-  present({ composite: composite && writeResource(composite), resources: mapValues(resources, writeResource) });
+  omitUndefined({ composite: composite && writeResource(composite), resources: mapValues(resources, writeResource) });
 
 const writeResource = ({ resource, connectionDetails = {}, ready }: Resource) =>
-  present({
+  omitUndefined({
     resource,
     connectionDetails: mapValues(connectionDetails, (detail) => Buffer.from(detail)),
     ready: ready && readiness[ready],
@@ -93,7 +93,7 @@ const writeRequirements = ({ resources = {}, schemas = {} }: Requirements) => ({
 
 const writeSelector = ({ matchLabels, ...selector }: ResourceSelector) => ({
   ...selector,
-  ...present({ matchLabels: matchLabels && { labels: matchLabels } }),
+  ...omitUndefined({ matchLabels: matchLabels && { labels: matchLabels } }),
 });
 
 /** A request that was not decoded because doing so could exhaust the process's memory. */

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { asRecord } from '../composing/cluster.ts';
-import type { Compose, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
+import type { Compose, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { respondFatal } from '../composing/response.ts';
 import { stepOf } from '../steps.ts';
 import type { Metrics } from './metrics.ts';

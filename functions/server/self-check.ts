@@ -1,5 +1,5 @@
 import { API_VERSION } from '../../api/names.ts';
-import type { Compose, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Compose, RunFunctionRequest } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { type StepName, stepNames } from '../steps.ts';
 import { encodeResponse } from './run-function.ts';

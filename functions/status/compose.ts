@@ -4,7 +4,7 @@ import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.t
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { acceptSpec, type Refusal } from '../composing/accepted.ts';
 import {
@@ -24,8 +24,8 @@ import {
   UNSETTLED_SECONDS,
 } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';
-import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
+import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
@@ -49,7 +49,7 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
   const isCurrent = areConditionsCurrent(request, reported, ready);
   const status = {
     ...projected,
-    ...present({ observedGeneration: isCurrent ? observedGeneration : cluster.status.observedGeneration }),
+    ...omitUndefined({ observedGeneration: isCurrent ? observedGeneration : cluster.status.observedGeneration }),
   };
   return respond(request, {
     // Without `ready`, Crossplane derives readiness from all composed objects and would wait forever for one that a
@@ -75,7 +75,7 @@ const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: Proje
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
     ...before,
-    ...present({
+    ...omitUndefined({
       metadata: isNonEmptyString(resourceVersion) ? { ...asRecord(before.metadata), resourceVersion } : undefined,
     }),
     status: { ...asRecord(before.status), ...status },
@@ -91,7 +91,7 @@ export const respondBlocked = (request: RunFunctionRequest, refusal: Refusal | u
     composite: {
       resource: desiredCluster(request, {
         ...projectedStatus(request, cluster),
-        ...present({ observedGeneration: cluster.generation }),
+        ...omitUndefined({ observedGeneration: cluster.generation }),
       }),
       ready: 'False',
     },
@@ -223,12 +223,12 @@ const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): Project
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   return {
-    ...present({ observedGeneration }),
+    ...omitUndefined({ observedGeneration }),
     selector,
     // Crossplane 2.4 only acknowledges reconcile requests for managed resources, so this step does it instead.
-    ...present({ lastHandledReconcileAt: cluster.reconcileRequest }),
+    ...omitUndefined({ lastHandledReconcileAt: cluster.reconcileRequest }),
     ...(status?.phase === undefined ? lastKnownStatus(cluster) : fromQuorum(status, cluster)),
-    ...present({ oldMembers: oldMembersLeft(status, cluster) }),
+    ...omitUndefined({ oldMembers: oldMembersLeft(status, cluster) }),
   };
 };
 
@@ -247,14 +247,18 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
   const clusterID = (isOwn ? status.clusterID : undefined) ?? cluster.status.clusterID;
   const lastRecovery = isOwn ? status.recovered?.at(-1)?.lost?.message : undefined;
   return {
-    ...present({ phase: status.phase, members: status.members }),
+    ...omitUndefined({ phase: status.phase, members: status.members }),
     readyMembers: status.readyMembers ?? 0,
     // Keep the cluster ID even if the EtcdQuorum has lost it, or the cluster could be bootstrapped again.
-    ...present({ clusterID, version: status.version, leader: status.leader }),
+    ...omitUndefined({ clusterID, version: status.version, leader: status.leader }),
     voters: status.voters?.length ?? 0,
     learners: status.learners?.length ?? 0,
     ...(status.caChange === undefined ? {} : { caChange: status.caChange.phase }),
-    ...present({ certificatesExpireAt: status.certificatesExpireAt, authEnabled: status.authEnabled, lastRecovery }),
+    ...omitUndefined({
+      certificatesExpireAt: status.certificatesExpireAt,
+      authEnabled: status.authEnabled,
+      lastRecovery,
+    }),
   };
 };
 

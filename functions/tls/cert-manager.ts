@@ -2,7 +2,7 @@
 
 import { asRecord } from '../composing/cluster.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { ResourceSelector, RunFunctionRequest } from '../composing/exchange.ts';
+import type { ResourceSelector, RunFunctionRequest } from '../composing/protocol.ts';
 import { isDeleting } from '../composing/slots.ts';
 
 const GROUP = 'cert-manager.io';

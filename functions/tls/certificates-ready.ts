@@ -3,7 +3,7 @@ import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { CERTIFICATES_KEY, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Condition, RunFunctionRequest } from '../composing/protocol.ts';
 import { isCertManagerInstalled } from './cert-manager.ts';
 
 /** Whether cert-manager has issued all certificates. */

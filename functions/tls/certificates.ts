@@ -24,7 +24,7 @@ import {
   LABELS,
   withNameSuffix,
 } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { clientCommonName } from '../composing/shared-issuer.ts';
@@ -136,7 +136,7 @@ const certificateSpec = (
       encoding: 'PKCS8',
       rotationPolicy: 'Always',
     },
-    ...present({ duration: options.duration, renewBefore: options.renewBefore }),
+    ...omitUndefined({ duration: options.duration, renewBefore: options.renewBefore }),
     revisionHistoryLimit: 1,
   };
 };

@@ -1,12 +1,12 @@
 /** The `Certificates` step composes cert-manager Certificates from an EtcdCertificateSet. */
 
 import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { asRecord, Unrenderable } from '../composing/cluster.ts';
+import { asRecord, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, secondsToNextCall } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';
-import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
@@ -41,7 +41,7 @@ export const composeCertificates: Compose = handleRenderErrors((request) => {
 const parseCertificates = (set: { readonly [key: string]: unknown }): readonly EtcdCertificateSetCertificate[] => {
   const certificates = asRecord(set.spec).certificates;
   if (!Array.isArray(certificates) || !certificates.every((each) => isNonEmptyString(asRecord(each).name))) {
-    throw new Unrenderable(
+    throw new RenderError(
       'the composite resource has no spec.certificates; run this step in a Composition for EtcdCertificateSet',
     );
   }
@@ -49,7 +49,7 @@ const parseCertificates = (set: { readonly [key: string]: unknown }): readonly E
   for (const { name, spec } of certificates) {
     const problem = validateCertificate(asRecord(spec), namespace);
     if (problem !== undefined)
-      throw new Unrenderable(`Certificate ${name}: ${problem}; only the operator should write this object`);
+      throw new RenderError(`Certificate ${name}: ${problem}; only the operator should write this object`);
   }
   return certificates;
 };
@@ -73,7 +73,7 @@ const renderCertificate = (
     metadata: {
       name,
       namespace: asRecord(set.metadata).namespace,
-      ...present({ labels, annotations }),
+      ...omitUndefined({ labels, annotations }),
     },
     spec,
   },

@@ -5,11 +5,11 @@ import type {
   EtcdCertificateSetCertificateSpec,
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { QUORUM_KEY } from '../composing/cluster-state.ts';
-import type { RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';
+import type { RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
 import { composeTls } from './compose.ts';
@@ -50,7 +50,7 @@ const composed = ({ tls, status, certManager, observed, input }: Environment): R
   composeTls({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Tls', ...input },
     observed: {
-      composite: observedCluster(present({ tls }), status),
+      composite: observedCluster(omitUndefined({ tls }), status),
       resources: resources(observed),
     },
     ...required(certManager),

@@ -3,10 +3,10 @@
 import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import { certificateName, connectionConfigMapName, inUseSecretName } from '../../api/names.ts';
 import { acceptSpec } from '../composing/accepted.ts';
-import { asRecord, formatValue, parseCluster, Unrenderable } from '../composing/cluster.ts';
+import { asRecord, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
 import { CERTIFICATES_KEY, ttlSeconds } from '../composing/cluster-state.ts';
 import { isConditionTrue } from '../composing/conditions.ts';
-import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Compose, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
@@ -66,7 +66,7 @@ const clusterDomain = (request: RunFunctionRequest): string => {
   ) {
     return domain;
   }
-  throw new Unrenderable(
+  throw new RenderError(
     `the step's input.clusterDomain is ${formatValue(domain)}; set it to the DNS domain of the Kubernetes cluster, such as ` +
       DEFAULT_CLUSTER_DOMAIN,
   );

@@ -4,7 +4,7 @@ import { clientServiceName, clusterLabels, connectionConfigMapName, PORTS, TLS_F
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
-import type { Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { isDeleting } from '../composing/slots.ts';
 
 export const CONNECTION_KEY = 'connection';

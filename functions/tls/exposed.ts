@@ -4,7 +4,7 @@ import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
-import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
+import type { Condition, RunFunctionRequest } from '../composing/protocol.ts';
 import { isSharedIssuer } from '../composing/shared-issuer.ts';
 
 type Gap = { readonly reason: Reason; readonly message: string };

@@ -4,7 +4,7 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
 import { runCredentialPlugin } from './exec-plugin.ts';
 import {
@@ -82,9 +82,9 @@ const loadCredentials = async (login: Login, env: NodeJS.ProcessEnv, canPrompt: 
   const options = {
     keepAlive: true,
     maxSockets: MAX_CONNECTIONS,
-    ...present({ proxyEnv: proxyEnvFor(login, env) }),
+    ...omitUndefined({ proxyEnv: proxyEnvFor(login, env) }),
   };
-  const tls = present({
+  const tls = omitUndefined({
     ca: await readPem(login.ca),
     cert: (await readPem(login.certificate)) ?? plugin.certificate,
     key: (await readPem(login.key)) ?? plugin.key,
@@ -93,7 +93,7 @@ const loadCredentials = async (login: Login, env: NodeJS.ProcessEnv, canPrompt: 
     allowPartialTrustChain: true,
   });
   return {
-    headers: present({ authorization, 'impersonate-user': login.impersonate }),
+    headers: omitUndefined({ authorization, 'impersonate-user': login.impersonate }),
     agent: login.server.startsWith('https:')
       ? new HttpsAgent({ ...options, ...tls, rejectUnauthorized: !login.insecure })
       : new HttpAgent(options),

@@ -2,7 +2,7 @@
  * Interprets kubeconfigs as kubectl does: how several files are merged and what the flags override. The client-node
  * library does this too, but loading it takes longer than everything else that the plugin does.
  */
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 
 /** The connection flags shared with kubectl. */
 export type AccessFlags = {
@@ -101,11 +101,11 @@ const parseExecPlugin = ({ value, file }: Entry, cluster: Entry): ExecPlugin | u
     env: Object.fromEntries(env.map((one) => [String(one.name), String(one.value)])),
     interactive: exec.interactiveMode !== 'Never',
     directory: file.directory,
-    ...present({
+    ...omitUndefined({
       installHint: text(exec.installHint),
       cluster:
         exec.provideClusterInfo === true
-          ? present({
+          ? omitUndefined({
               server: cluster.value.server,
               'tls-server-name': cluster.value['tls-server-name'],
               'insecure-skip-tls-verify': cluster.value['insecure-skip-tls-verify'],
@@ -166,13 +166,13 @@ export const resolveLogin = (files: readonly ConfigFile[], flags: AccessFlags, n
     server,
     namespace: flags.namespace ?? text(context?.value.namespace) ?? 'default',
     insecure: cluster.value['insecure-skip-tls-verify'] === true,
-    ...present({
+    ...omitUndefined({
       ca: pem(cluster, 'certificate-authority'),
       serverName: text(cluster.value['tls-server-name']),
       proxy: text(cluster.value['proxy-url']),
     }),
     ...(user === undefined ? {} : parseCredentials(user, cluster, now)),
-    ...present({ impersonate: flags.as ?? text(user?.value.as) }),
+    ...omitUndefined({ impersonate: flags.as ?? text(user?.value.as) }),
   };
 };
 
@@ -183,7 +183,7 @@ const parseCredentials = (user: Entry, cluster: Entry, now: number): Partial<Log
   }
   const tokenFile = text(value.tokenFile);
   const username = text(value.username);
-  return present({
+  return omitUndefined({
     certificate: pem(user, 'client-certificate'),
     key: pem(user, 'client-key'),
     token: text(value.token) ?? providerToken(user, now),

@@ -1,5 +1,5 @@
 /** Looks up the meaning of a reason and its remedy for the affected object. */
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import type { Action, ActionBuilder, Kubectl, Subject } from './actions.ts';
 import { REMEDIES, type RemedyDefinition } from './remedies.ts';
@@ -55,5 +55,5 @@ export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): R
   const safe = { ...subject, member: safeName(member), pod: safeName(pod), node: safeName(node) };
   const remedies: Readonly<Partial<Record<Reason, RemedyDefinition>>> = REMEDIES;
   const remedy: RemedyDefinition | undefined = isReason(reason) ? remedies[reason] : findCrossplaneReason(reason);
-  return { actions: remedy?.suggest(safe, kubectl) ?? [], ...present({ page: remedy?.page }) };
+  return { actions: remedy?.suggest(safe, kubectl) ?? [], ...omitUndefined({ page: remedy?.page }) };
 };

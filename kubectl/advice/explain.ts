@@ -2,7 +2,7 @@
 
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
 import type { Cause, State } from '../cluster/health.ts';
@@ -132,7 +132,7 @@ const collectMemberProblems = ({ members = [], state, waitsFor }: ClusterStatus)
     // The controller does not report that the Pods of a deleted cluster are terminating.
     if (problem === undefined || (state === 'Deleting' && problem.reason === 'NotReported')) return [];
     const message = (noneIsReplaced ? problem.details?.messageWithoutReplacement : undefined) ?? problem.message;
-    return [{ member, ...present({ node, pod }), ...problem, message }];
+    return [{ member, ...omitUndefined({ node, pod }), ...problem, message }];
   });
 };
 
@@ -211,7 +211,7 @@ export const buildExplanation = (
     namespace,
     at,
     state,
-    ...present({
+    ...omitUndefined({
       serving: status.serving,
       sentence,
       waitsFor,
@@ -229,12 +229,12 @@ export const buildExplanation = (
     ).slice(0, MAX_ACTIONS),
     consents,
     unheard: membersToWaitFor(observed, troubles, consents),
-    ...present({ keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata) }),
+    ...omitUndefined({ keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata) }),
     pages: unique(
       remedies.flatMap(({ page }) => (page === undefined ? [] : [page])),
       (page) => page,
     ),
-    ...present({ decision }),
+    ...omitUndefined({ decision }),
     events: selectEvents(ifKnown(causes.events) ?? [], waitsFor?.message ?? ''),
     notShown: [
       ...status.notShown,

@@ -21,6 +21,17 @@ describe('the advice for a reason', () => {
       assert.notEqual(remedyFor(reason, subject, kubectl).actions.length, 0, reason);
   });
 
+  it('does not blame the disk if the exhausted repairs were for a full database', () => {
+    const purposes = (repairCause: string): string =>
+      remedyFor('RepairExhausted', { ...subject, details: { repairCause } }, kubectl)
+        .actions.map(({ purpose }) => purpose)
+        .join();
+    assert.match(purposes('DataCorrupt'), /discards this volume/);
+    assert.match(purposes('SpaceExhausted'), /raise options\.quotaBackendBytes/);
+    for (const cause of ['SpaceExhausted', 'SpaceFragmented', 'CorruptAlarm'])
+      assert.doesNotMatch(purposes(cause), /discards/);
+  });
+
   it('suggests deleting a Node only if the operator reports that etcd on it is unreachable', () => {
     for (const details of [{ etcdReachable: true }, {}]) {
       const { actions } = remedyFor('NodeLost', { ...subject, details }, kubectl);

@@ -68,6 +68,32 @@ export type RemedyDefinition = { readonly suggest: ActionBuilder; readonly page?
 
 type Group = RemedyDefinition & { readonly reasons: readonly Reason[] };
 
+/** A repair for a full database defragments it, and one for a false alarm disarms it. Only the others replace the member. */
+const resumeRepairs: ActionBuilder = (subject, kubectl) => {
+  switch (subject.details?.repairCause) {
+    case 'SpaceExhausted':
+    case 'SpaceFragmented':
+      return combine(
+        retryMember('after raising the quota or freeing space as below, allow another defragmentation'),
+        freeUpSpace,
+      )(subject, kubectl);
+    case 'CorruptAlarm':
+      return combine(
+        showPastRepairs,
+        retryMember('after finding out why the alarm recurs, allow the operator to disarm it again'),
+      )(subject, kubectl);
+    default:
+      return combine(
+        showPastRepairs,
+        describeVolume,
+        cordonNode,
+        retryMember(
+          'after fixing the disk, node or StorageClass that causes this, allow another repair, which discards this volume',
+        ),
+      )(subject, kubectl);
+  }
+};
+
 const GROUPS = [
   // A change is in progress.
   {
@@ -156,7 +182,10 @@ const GROUPS = [
   {
     reasons: ['VolumesRetained'],
     suggest: (_, kubectl) => [
-      { purpose: 'to get the data back, apply the same EtcdCluster again', command: kubectl('apply -f CLAIM.yaml') },
+      {
+        purpose: 'to get the data back, apply the same EtcdCluster again',
+        command: kubectl('apply -f ETCDCLUSTER.yaml'),
+      },
     ],
     page: DELETION,
   },
@@ -172,7 +201,7 @@ const GROUPS = [
     suggest: (_, kubectl) => [
       {
         purpose: 'to have the operator manage the cluster again, apply its EtcdCluster',
-        command: kubectl('apply -f CLAIM.yaml'),
+        command: kubectl('apply -f ETCDCLUSTER.yaml'),
       },
     ],
   },
@@ -253,14 +282,7 @@ const GROUPS = [
   },
   {
     reasons: ['RepairExhausted'],
-    suggest: combine(
-      showPastRepairs,
-      describeVolume,
-      cordonNode,
-      retryMember(
-        'after fixing the disk, node or StorageClass that causes this, allow another repair, which discards this volume',
-      ),
-    ),
+    suggest: resumeRepairs,
     page: `${DATA}#a-repair-does-not-help`,
   },
 

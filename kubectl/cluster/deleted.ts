@@ -1,7 +1,7 @@
 /** Finds deleted clusters that can still be resumed from their retained volumes. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { parseRetainedMember, parseRetainedUntil } from '../../api/retained-volume.ts';
 
 export type DeletedCluster = {
@@ -24,7 +24,7 @@ export const findDeletedClusters = (volumes: readonly PersistentVolumeClaim[]): 
       name,
       namespace,
       deletedAt: new Date(member.deletedAt).toISOString(),
-      ...present({ until: until === undefined ? undefined : new Date(until).toISOString() }),
+      ...omitUndefined({ until: until === undefined ? undefined : new Date(until).toISOString() }),
     });
   }
   return [...found.values()].sort((a, b) => b.deletedAt.localeCompare(a.deletedAt));

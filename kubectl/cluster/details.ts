@@ -2,7 +2,7 @@
 import type { ConditionDetails, MemberDetails } from '../../api/conditions.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { legacyConditionDetails, legacyMemberDetails } from './legacy-messages.ts';
 
 export type Details = ConditionDetails & MemberDetails;
@@ -40,5 +40,5 @@ export const recoveryOptions = (details: Details | undefined): RecoveryChoice[] 
   (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot }) => ({
     says: description,
     line: spec,
-    ...present({ survivor, snapshot }),
+    ...omitUndefined({ survivor, snapshot }),
   }));

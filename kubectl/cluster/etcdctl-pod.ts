@@ -16,7 +16,7 @@ import {
   snapshotSelector,
   TLS_FILES,
 } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 
 export const ETCDCTL = 'etcdctl';
 const ETCDCTL_PATH = '/usr/local/bin/etcdctl';
@@ -180,7 +180,7 @@ export const buildEtcdctlPod = (quorum: EtcdQuorum, target: EtcdctlTarget, name:
       terminationGracePeriodSeconds: 0,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      ...present({ nodeName, securityContext, tolerations, imagePullSecrets }),
+      ...omitUndefined({ nodeName, securityContext, tolerations, imagePullSecrets }),
       containers: [buildContainer(target, env, image)],
       ...(target.tls ? { volumes: [tlsVolume(cluster, hasCertificate)] } : {}),
     },

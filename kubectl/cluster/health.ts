@@ -2,7 +2,7 @@
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { type Details, quorumDetails } from './details.ts';
 
@@ -66,7 +66,7 @@ export type ClusterHealth = {
 export const causeOf = (condition: Condition): Cause => ({
   reason: condition.reason,
   message: condition.message ?? '',
-  ...present({ since: condition.lastTransitionTime, details: condition.details }),
+  ...omitUndefined({ since: condition.lastTransitionTime, details: condition.details }),
 });
 
 /**
@@ -298,7 +298,7 @@ export const evaluateHealth = (input: HealthInput): ClusterHealth => {
     state,
     serving,
     sentence: `${input.name} ${summary}.`,
-    ...present({ waitsFor: cause }),
+    ...omitUndefined({ waitsFor: cause }),
   };
 };
 

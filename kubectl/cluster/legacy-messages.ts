@@ -6,7 +6,7 @@
  * rewording.test.ts fails otherwise.
  */
 import type { ConditionDetails, MemberDetails, RecoveryOption } from '../../api/conditions.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { splitMessage } from './message.ts';
 
 type Reported = { readonly reason: string; readonly message?: string };
@@ -17,7 +17,7 @@ const recoveryOptionsIn = (message: string): RecoveryOption[] =>
   splitMessage(message).recoveries.map(({ description, spec }) => ({
     description,
     spec,
-    ...present({
+    ...omitUndefined({
       survivor: /^recovery: \{survivor: ([^,]+),/.exec(spec)?.[1],
       snapshot: /^recovery: \{snapshot: "([^"]+)",/.exec(spec)?.[1],
     }),
@@ -32,8 +32,9 @@ export const legacyConditionDetails = ({ message = '' }: Reported): ConditionDet
   const recoveryOptions = recoveryOptionsIn(message);
   return {
     ...membersIn(message),
-    ...present({
+    ...omitUndefined({
       node: nodeIn(message),
+      repairCause: /^\S+ was repaired (?:once|\d+ times) for (\w+)/.exec(message)?.[1],
       unknownMemberID: /run "etcdctl member remove ([0-9a-f]{1,16})" once the other members are healthy$/.exec(
         message,
       )?.[1],
@@ -53,7 +54,7 @@ export const legacyMemberDetails = ({ reason, message = '' }: Reported): MemberD
     .replace('if the other voters are healthy, this member is replaced. Otherwise ', 'if the others have no quorum, ');
   return {
     ...(reason === 'NodeLost'
-      ? { ...present({ node: nodeIn(message) }), etcdReachable: message.includes('still votes') }
+      ? { ...omitUndefined({ node: nodeIn(message) }), etcdReachable: message.includes('still votes') }
       : {}),
     ...(shorter === message ? {} : { messageWithoutReplacement: shorter }),
   };
@@ -64,5 +65,5 @@ export const legacyEventDetails = (
   message: string,
 ): { readonly operation?: string; readonly outcome?: string; readonly subjects: readonly string[] } => {
   const [, operation, outcome] = /^([A-Z][A-Za-z]+ [a-z0-9.-]+): (.*)$/.exec(message) ?? [];
-  return { ...present({ operation, outcome }), subjects: message.split(/[\s:,]+/) };
+  return { ...omitUndefined({ operation, outcome }), subjects: message.split(/[\s:,]+/) };
 };

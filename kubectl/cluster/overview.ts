@@ -1,6 +1,6 @@
 /** Builds the result of `status` without a name. It uses only the EtcdClusters, so that one list request is enough. */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { DeletedCluster } from './deleted.ts';
 import { type ClusterHealth, evaluateHealth, severity } from './health.ts';
 import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';
@@ -37,9 +37,9 @@ export const buildOverview = (
 ): ClusterStatusList => ({
   apiVersion: OUTPUT_VERSION,
   kind: 'ClusterStatusList',
-  ...present({ namespace }),
+  ...omitUndefined({ namespace }),
   at: new Date(now).toISOString(),
-  ...(ifKnown(deleted)?.length === 0 ? {} : present({ deleted: ifKnown(deleted) })),
+  ...(ifKnown(deleted)?.length === 0 ? {} : omitUndefined({ deleted: ifKnown(deleted) })),
   ...(deleted.known ? {} : { notShown: missingIn([deleted]) }),
   items: etcdClusters
     .map((etcdCluster) => {
@@ -50,7 +50,7 @@ export const buildOverview = (
         name,
         namespace: etcdCluster.metadata.namespace ?? '',
         ...health,
-        ...present({ serving, members, version }),
+        ...omitUndefined({ serving, members, version }),
       };
       return { item, rank: severity(item, phase) };
     })

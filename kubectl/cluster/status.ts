@@ -9,7 +9,7 @@ import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { memberDetails } from './details.ts';
 import {
@@ -142,7 +142,7 @@ const buildMemberStatus = (
     role: isVoter === true ? (leader === name ? 'Leader' : 'Voter') : phase === 'Learner' ? 'Learner' : 'None',
     phase,
     serving: isRecorded && !isContradicted,
-    ...present({ node: pod?.spec?.nodeName, pod: podName, version, problem }),
+    ...omitUndefined({ node: pod?.spec?.nodeName, pod: podName, version, problem }),
   };
 };
 
@@ -158,12 +158,13 @@ const currentChange = ({ quorum }: ObservedCluster): Change | undefined => {
   const { operation, caChange, restoring, bootstrap, clusterID } = ifKnown(quorum)?.status ?? {};
   if (operation !== undefined) {
     const { kind, target, step, since } = operation;
-    return { kind, ...present({ target, step, since }) };
+    return { kind, ...omitUndefined({ target, step, since }) };
   }
   if (restoring !== undefined) {
     return { kind: 'RestoreInPlace', target: restoring.restore, step: 'verifying', since: restoring.since };
   }
-  if (caChange !== undefined) return { kind: 'CaChange', step: caChange.phase, ...present({ since: caChange.since }) };
+  if (caChange !== undefined)
+    return { kind: 'CaChange', step: caChange.phase, ...omitUndefined({ since: caChange.since }) };
   return bootstrap !== undefined && clusterID === undefined
     ? { kind: 'Bootstrap', since: bootstrap.startedAt }
     : undefined;
@@ -196,11 +197,11 @@ const buildBackupStatus = (
   const problem = conditionProblem(conditions, 'BackupHealthy', 'False', 'BackupPending');
   const { lastSuccessfulTime } = etcdCluster?.status?.backups ?? {};
   if (!snapshots.known) {
-    return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...present({ problem }) };
+    return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...omitUndefined({ problem }) };
   }
   const newest = newestUsable(snapshots.value);
   const proof = newest?.status?.proof;
-  return present({
+  return omitUndefined({
     lastSnapshot: newest?.metadata.name,
     lastSuccessfulTime: newest?.status?.completionTime,
     provenTime: proof?.result === 'Passed' ? proof.time : undefined,
@@ -260,27 +261,27 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     namespace,
     at: new Date(now).toISOString(),
     state,
-    ...present({ serving }),
+    ...omitUndefined({ serving }),
     sentence,
-    ...present({
+    ...omitUndefined({
       waitsFor,
       version,
       wantedVersion: etcdCluster?.spec.version ?? quorum?.spec.version,
       clusterID,
       mayFail: mayFail(healthInput),
     }),
-    ...present({
+    ...omitUndefined({
       members,
       change: currentChange(observed),
       backup: buildBackupStatus(observed, etcdCluster, conditions),
       certificates:
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined
-          : present({ expireAt: certificatesExpireAt, problem: certificateProblem }),
+          : omitUndefined({ expireAt: certificatesExpireAt, problem: certificateProblem }),
       policies:
         matched === undefined && policyProblem === undefined
           ? undefined
-          : { matched: matched ?? [], ...present({ problem: policyProblem }) },
+          : { matched: matched ?? [], ...omitUndefined({ problem: policyProblem }) },
     }),
     remarks,
     notShown: missingIn([

@@ -67,7 +67,7 @@ const addMember = (observed: Observed, target: string): Observed => {
   const { clusterID } = observed.quorum?.status ?? {};
   const joined: ObservedMember = {
     ...member,
-    claimedPod: incarnationName(target, incarnation),
+    recordedPod: incarnationName(target, incarnation),
     status: {
       ...member.status,
       phase: 'Voter',
@@ -93,7 +93,7 @@ const removeMember = (observed: Observed, target: string, outcome: 'removed' | '
       member.name === target
         ? {
             ...member,
-            claimedPod: undefined,
+            recordedPod: undefined,
             status: emptiedStatus(member, outcome, observed.now),
             pods: [],
             volumes: [],
@@ -132,7 +132,7 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
     }
     case 'BringUp':
       return withAllServing(
-        restartMembers(observed, ({ name }) => step.places.some(({ member }) => member.name === name)),
+        restartMembers(observed, ({ name }) => step.placements.some(({ member }) => member.name === name)),
       );
     case 'BeginOperation':
       return applyMembershipChange(observed, step);

@@ -6,7 +6,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, parseOrdinal, peerURL } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
@@ -168,10 +168,10 @@ export const memberFrom = (
   deleting: before?.deleting ?? metadata.deletionTimestamp !== undefined,
   composed: true,
   controllerUID: clusterUID,
-  finalized: true,
+  hasFinalizer: true,
   firstClusterUID: clusterUID,
   retry: false,
-  claimedPod: status.incarnation === undefined ? undefined : incarnationName(metadata.name ?? '', status.incarnation),
+  recordedPod: status.incarnation === undefined ? undefined : incarnationName(metadata.name ?? '', status.incarnation),
   spec,
   status,
   templateHash: hashes.templateHash(spec),
@@ -297,6 +297,6 @@ export const copyCluster = (live: LiveCluster, hashes: Hashes): Observed => {
     ...(serving < majority(listed.length) || clusterID === undefined
       ? {}
       : { membership: known({ clusterId: clusterID, members: listed }) }),
-    ...present({ auth: bare.quorum === undefined ? undefined : simulatedAuth(bare.quorum) }),
+    ...omitUndefined({ auth: bare.quorum === undefined ? undefined : simulatedAuth(bare.quorum) }),
   };
 };

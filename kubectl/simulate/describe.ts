@@ -1,7 +1,7 @@
 /** Converts planner steps and object changes to the form that `plan` reports. */
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Rendered } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';
@@ -51,7 +51,7 @@ export const describeStep = (
       return stepsForMembers(observed, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
     }
     case 'BringUp':
-      return step.places.map(({ member }) => ({ do: 'StartMember', member: member.name }));
+      return step.placements.map(({ member }) => ({ do: 'StartMember', member: member.name }));
     case 'BeginOperation': {
       const { kind, target } = step;
       if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
@@ -96,7 +96,7 @@ const markUncertainSteps = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
   return steps.map(({ leads, ...step }, at) =>
     election >= 0 && at > election && LEADER_LAST_STEPS.includes(step.do)
       ? { ...step, unsure: true }
-      : { ...step, ...present({ leads }) },
+      : { ...step, ...omitUndefined({ leads }) },
   );
 };
 

@@ -7,7 +7,7 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
@@ -58,7 +58,7 @@ const applyRendered = (observed: Observed, objects: Objects, hashes: Hashes): Ob
   const renderedObject = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (renderedObject === undefined || observed.quorum === undefined) return observed;
   const { resourceRefs } = observed.quorum.spec;
-  const quorum = { ...observed.quorum, spec: { ...renderedObject.spec, ...present({ resourceRefs }) } };
+  const quorum = { ...observed.quorum, spec: { ...renderedObject.spec, ...omitUndefined({ resourceRefs }) } };
   const from = { claimUID: observed.quorum.controllerUID ?? '', hashes, now: observed.now };
   const members = Object.values(objects)
     .filter(isMember)
@@ -130,7 +130,8 @@ const runUntilStable = (
     } else {
       // Run once more, because the functions may react to the status that was just written.
       const now = JSON.stringify([cause?.reason, objects]);
-      if (now === before) return { waitsFor, successors, steps: finalizeSteps(steps), ...present({ stops: cause }) };
+      if (now === before)
+        return { waitsFor, successors, steps: finalizeSteps(steps), ...omitUndefined({ stops: cause }) };
       before = now;
     }
   }
@@ -174,7 +175,7 @@ export const simulate = (
   // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.
   const annotated = (objects: Objects): Objects => {
     const quorum = objects[QUORUM_KEY] as EtcdQuorum;
-    const metadata = { ...quorum.metadata, ...present({ annotations: live.quorum.metadata.annotations }) };
+    const metadata = { ...quorum.metadata, ...omitUndefined({ annotations: live.quorum.metadata.annotations }) };
     return { ...objects, [QUORUM_KEY]: { ...quorum, metadata } };
   };
   const rendered = (spec: EtcdClusterSpec, objects: Objects): Rendered =>
@@ -200,7 +201,7 @@ export const simulate = (
     (objects) => rendered(desired, objects).objects,
     hashes,
   );
-  return { ...present({ refusal }), ...run, objects: diffObjects(before.objects, first.objects) };
+  return { ...omitUndefined({ refusal }), ...run, objects: diffObjects(before.objects, first.objects) };
 };
 
 /** The objects of a new cluster, or why it would be rejected. */
@@ -214,7 +215,7 @@ export const simulateNew = (
   const [problem] = problems;
   const why = refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
   return {
-    ...present({ refusal: why }),
+    ...omitUndefined({ refusal: why }),
     waitsFor: [],
     steps: [],
     objects: diffObjects({}, objects),

@@ -5,8 +5,8 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { IN_USE_TYPE } from '../../api/names.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { plainText } from '../../api/plain-text.ts';
-import { present } from '../../api/present.ts';
 import type { ObservedCA, ObservedLeaf, ObservedSecret } from '../core/cluster/trust.ts';
 import { MAX_CAS, MAX_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';
@@ -118,7 +118,7 @@ const observeCA = (certificate: X509Certificate): ObservedCA => ({
   subject: oneLine(certificate.subject),
   notAfter: instant(certificate.validTo),
   pem: certificate.toString(),
-  ...present({ rejected: parseProblem(certificate) }),
+  ...omitUndefined({ rejected: parseProblem(certificate) }),
 });
 
 type Problem = Pick<ObservedSecret, 'unreadable' | 'tooLarge'>;
@@ -173,7 +173,7 @@ const observeLeaf = (
     keyMatches: leaf.checkPrivateKey(key),
     trustedBy: anchor === undefined ? undefined : fingerprint(anchor),
     intermediates: intermediates.map(fingerprint).join(),
-    ...present({ rejected }),
+    ...omitUndefined({ rejected }),
   };
 };
 

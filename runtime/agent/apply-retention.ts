@@ -3,7 +3,7 @@
  * has just stored a good snapshot.
  */
 
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { type RetentionRules, type StoredSnapshot, selectRetained } from '../core/snapshots/retention.ts';
 import { artifactDirectory, keyOfManifest, ManifestUnreadable, manifestKey } from '../core/store/manifest.ts';
 import type { SnapshotStore, StoreCall } from '../ports/snapshot-store.ts';
@@ -110,6 +110,6 @@ export const applyRetention = async (
     count: keep.length,
     sizeBytes: keep.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0n),
     ...(keep.length === 0 ? {} : { oldest: new Date(oldest).toISOString() }),
-    ...present({ error }),
+    ...omitUndefined({ error }),
   };
 };

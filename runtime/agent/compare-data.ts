@@ -2,7 +2,7 @@
  * Compares the data served by etcd with the snapshot's manifest. Restores and restore tests share this, and each
  * handles a mismatch in its own way.
  */
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { minorOf } from '../../api/upgrade-path.ts';
 import type { SnapshotManifest } from '../core/store/manifest.ts';
 import { EtcdError, type EtcdMemberClient, type EtcdMemberStatus } from '../ports/etcd.ts';
@@ -54,7 +54,7 @@ export const compareData = async (
     return { difference, equal: [] };
   }
   const keys = await client.countKeys(expected.revision, SCAN).then(String, unlessCompacted);
-  const found = present({ keys });
+  const found = omitUndefined({ keys });
   if (keys !== undefined && expected.keys !== undefined && keys !== expected.keys) {
     return { ...found, difference: { what: 'keys', found: keys, promised: expected.keys }, equal: ['revision'] };
   }

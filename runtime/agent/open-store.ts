@@ -1,6 +1,6 @@
 /** Opens the store that an EtcdCluster or snapshot references, using the mounts and environment of the agent's Pod. */
 import { access } from 'node:fs/promises';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import type { LocationOf, StoreLocation } from '../core/store/location.ts';
 import { STORE_MOUNT } from '../core/store/pvc.ts';
@@ -25,7 +25,7 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
     forcePathStyle,
     checksums,
     hasCustomCA: process.env.NODE_EXTRA_CA_CERTS !== undefined,
-    ...present({ encryption: serverSideEncryption }),
+    ...omitUndefined({ encryption: serverSideEncryption }),
   });
 };
 

@@ -6,7 +6,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createMemberClient } from '../adapters/etcd/member-client.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { PROOF_REQUEST_ENV, type ProofRequest, TOKEN_KEY } from '../core/snapshots/proof-job.ts';
@@ -171,7 +171,7 @@ const compareWithManifest = async (manifest: SnapshotManifest, client: EtcdMembe
     revision: String(status.revision),
     ...found,
     compared: ['sha256', ...equal],
-    ...present({ space: await measureSpace(client) }),
+    ...omitUndefined({ space: await measureSpace(client) }),
   };
 };
 

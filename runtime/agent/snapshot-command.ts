@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { retentionRules } from '../core/snapshots/schedule-plan.ts';
@@ -72,7 +72,7 @@ const runRetention = async (of: {
       removed: [...removed],
       count,
       sizeBytes: Number(sizeBytes),
-      ...present({ oldest }),
+      ...omitUndefined({ oldest }),
       ...(error === undefined ? {} : { error: error.message.slice(0, 500) }),
     };
   } catch (error) {
@@ -148,7 +148,7 @@ export const snapshotCommand = async ({
               },
               signal: terminating.signal,
             });
-      await report({ done: true, uri, key, manifest, ...present({ retention }) }, termination);
+      await report({ done: true, uri, key, manifest, ...omitUndefined({ retention }) }, termination);
       return 0;
     } finally {
       store.close();

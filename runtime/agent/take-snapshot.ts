@@ -2,7 +2,7 @@
  * Streams a snapshot from a member to the store and writes the manifest last. Safe to rerun after a crash at any point.
  */
 
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { known, unknownFromError } from '../core/cluster/fact.ts';
 import type { SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
 import { type Candidate, chooseSource } from '../core/snapshots/source.ts';
@@ -129,7 +129,7 @@ export const takeSnapshot = async (
     format: 1,
     snapshotUID: snapshot.uid,
     snapshot: snapshot.name,
-    ...present({ schedule: order.schedule }),
+    ...omitUndefined({ schedule: order.schedule }),
     namespace: cluster.namespace,
     cluster: cluster.name,
     clusterUID: cluster.uid,

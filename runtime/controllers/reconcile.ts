@@ -8,8 +8,7 @@ import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { ESSENTIAL_STEPS, eventDetails, eventForStep } from '../core/report/step-events.ts';
 import { withTimeout } from '../ports/clock.ts';
-import { EtcdError } from '../ports/etcd.ts';
-import { isKubeError, KubeError, REJECTION_REASONS } from '../ports/kube.ts';
+import { isKubeError, REJECTION_REASONS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
@@ -86,7 +85,7 @@ type PlannedReconcile = {
   /** Records each write as a span in the reconcile's trace. */
   readonly ctx: ControllerContext;
   readonly decision: Decision;
-  readonly memory: ReconcileHistory;
+  readonly history: ReconcileHistory;
   readonly signal: AbortSignal;
   /** The fields added to every log line. */
   readonly fields: object;
@@ -120,7 +119,7 @@ const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): voi
 
 /** Reports an invariant violation instead of executing the step. */
 const reportViolation = async (
-  { ctx, decision, memory: history, signal, fields }: PlannedReconcile,
+  { ctx, decision, history, signal, fields }: PlannedReconcile,
   violation: string,
 ): Promise<ReconcileResult> => {
   const { step } = decision;
@@ -138,7 +137,7 @@ const reportViolation = async (
  * is due.
  */
 const recordIdle = async (
-  { ctx, decision, memory: history, signal }: PlannedReconcile,
+  { ctx, decision, history, signal }: PlannedReconcile,
   delayMs: number,
 ): Promise<ReconcileResult> => {
   const dueMs = await updateStatus(ctx, decision, history, signal);
@@ -153,13 +152,13 @@ const recordIdle = async (
 };
 
 /** Counts repeats of the same step. A new step is logged and recorded as an Event. */
-const trackStep = ({ ctx, decision, memory: history, fields }: PlannedReconcile): void => {
+const trackStep = ({ ctx, decision, history, fields }: PlannedReconcile): void => {
   const { step } = decision;
   const text = JSON.stringify(step, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
   history.repeats = text === history.lastStep ? history.repeats + 1 : 0;
   history.lastStep = text;
   if (history.repeats > 0) return;
-  const detail = step.do === 'BringUp' ? step.places.map(({ member }) => member.name) : undefined;
+  const detail = step.do === 'BringUp' ? step.placements.map(({ member }) => member.name) : undefined;
   ctx.log.info({ ...fields, detail }, 'step');
   const etcdCluster = clusterReference(decision);
   for (const one of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
@@ -182,7 +181,7 @@ const trackStep = ({ ctx, decision, memory: history, fields }: PlannedReconcile)
 const tryStep = async ({
   ctx,
   decision,
-  memory: history,
+  history,
   signal,
   fields,
 }: PlannedReconcile): Promise<Outcome | 'plan again'> => {
@@ -191,9 +190,8 @@ const tryStep = async ({
     return await withTimeout(ctx.clock, STEP_TIMEOUT_MS, signal, (limited) => executeStep(ctx, decision, limited));
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return 'plan again';
-    const shouldTryOtherRules = decision.canWait === true && !history.failedAt.has(decision.rule);
+    const shouldTryOtherRules = decision.deferOnFailure === true && !history.failedAt.has(decision.rule);
     history.failedAt.set(decision.rule, ctx.clock.elapsed());
-    if (!(error instanceof KubeError || error instanceof EtcdError)) throw error;
     if (signal.aborted || !isKubeError(error, ...REJECTION_REASONS)) throw error;
     if (!shouldTryOtherRules) return { was: 'refused', cause: { reason: 'WriteRefused', message: error.message } };
     // Reporting this rejection in the status would hide what a lower-priority rule reports, such as the advice for
@@ -204,7 +202,7 @@ const tryStep = async ({
 };
 
 const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
-  const { ctx, decision, memory: history, signal, fields } = planned;
+  const { ctx, decision, history, signal, fields } = planned;
   const { log } = ctx;
   const { step } = decision;
   trackStep(planned);
@@ -285,7 +283,7 @@ export const createReconciler = (
     trackRevisions(ctx, decision);
     trackLeader(decision, history);
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: PlannedReconcile = { ctx: tracedCtx, decision, memory: history, signal, fields };
+    const planned: PlannedReconcile = { ctx: tracedCtx, decision, history, signal, fields };
     const violation = findViolation(decision.clusterState, step);
     if (violation !== undefined) return await reportViolation(planned, violation);
     if (step.do === 'Settled') return await recordIdle(planned, resyncMs());

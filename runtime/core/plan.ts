@@ -7,7 +7,7 @@
  * users see them in `status.decision.rule`.
  */
 
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { formCluster } from './bootstrap/rules.ts';
 import { checkPassword, configureAuth } from './certificates/passwords.ts';
@@ -213,7 +213,12 @@ export const PHASES: readonly Phase[] = [
   }),
 ];
 
-type RuleResult = { readonly rule: string; readonly about?: Topic; readonly step: Step; readonly canWait?: boolean };
+type RuleResult = {
+  readonly rule: string;
+  readonly about?: Topic;
+  readonly step: Step;
+  readonly deferOnFailure?: boolean;
+};
 
 export type Decision = RuleResult & { readonly sketch: string; readonly clusterState: ClusterState };
 
@@ -227,11 +232,11 @@ const evaluateRules = (s: ClusterState, failedRules: readonly string[], heldRule
   let deferred: RuleResult | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
-    for (const [rule, { about, evaluate: result, canWait }] of rules) {
+    for (const [rule, { about, evaluate: result, deferOnFailure }] of rules) {
       const step = rule === heldRule ? undefined : result(s);
       if (step === undefined) continue;
-      const found = { rule, step, ...present({ about, canWait: canWait?.(s) }) };
-      if (found.canWait !== true || !failedRules.includes(rule)) return found;
+      const found = { rule, step, ...omitUndefined({ about, deferOnFailure: deferOnFailure?.(s) }) };
+      if (found.deferOnFailure !== true || !failedRules.includes(rule)) return found;
       deferred ??= found;
     }
   }

@@ -601,6 +601,7 @@ spec:
                       summarizesMembers: {type: boolean, description: True if the condition only repeats the Ready conditions of these members.}
                       node: {type: string, description: The unavailable node that the condition is about.}
                       unknownMemberID: {type: string, description: 'ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.'}
+                      repairCause: {type: string, description: 'Set with RepairDelayed and RepairExhausted. The reason of the problem that the repairs did not fix.'}
                       noMajority: {type: boolean, description: 'True if the data of the members differs and no majority agrees, so the operator cannot repair it.'}
                       quorumMayReturn: {type: boolean, description: 'True while a majority still has its data and may only be restarting. No recovery is offered during that time.'}
                       recoveryOptions:

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 
 export type CommandOptions = {
   /** Text for the command's standard input. */
@@ -44,7 +44,7 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
   return new Promise((resolve, reject) => {
     const child = spawn(file, rest, {
       stdio: [options.input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
-      ...present({ cwd: options.cwd, env: options.env }),
+      ...omitUndefined({ cwd: options.cwd, env: options.env }),
     });
     const stdout: Buffer[] = [];
     const stderr: Buffer[] = [];

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { cacheDirectory } from './cache.ts';
 import { run } from './command.ts';
 
@@ -39,10 +39,10 @@ export type Go = (args: readonly string[], timeoutMs: number, onErrorLine?: (lin
 
 function goIn(directory: string, { toolchain }: ModuleGraph): Go {
   const goflags = `${process.env.GOFLAGS ?? ''} -mod=mod`.trim();
-  const chosen = present({ GOTOOLCHAIN: toolchain });
+  const chosen = omitUndefined({ GOTOOLCHAIN: toolchain });
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off', ...chosen };
   return (args, timeoutMs, onErrorLine) =>
-    run(['go', ...args], { cwd: directory, timeoutMs, env, ...present({ onErrorLine }) });
+    run(['go', ...args], { cwd: directory, timeoutMs, env, ...omitUndefined({ onErrorLine }) });
 }
 
 /** Returns a function that runs Go in a graph's module, resolving the dependencies on first use. */

@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
@@ -197,7 +197,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
     const byAgent = (what: string, destination: SnapshotRequest['destination'], alone?: string): Method => ({
       what,
       against: uploaded,
-      ...present({ alone }),
+      ...omitUndefined({ alone }),
       take: async (run) => {
         const order: SnapshotRequest = {
           snapshot: { name: run, uid: run },

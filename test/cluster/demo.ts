@@ -8,7 +8,7 @@ import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
@@ -209,7 +209,7 @@ async function demo(): Promise<void> {
       connect({
         progress: detail,
         // One example of `--all` has an older etcd.
-        ...present({ etcdVersions: options.all === true ? undefined : [versions.etcd] }),
+        ...omitUndefined({ etcdVersions: options.all === true ? undefined : [versions.etcd] }),
       }),
   );
   await requireCrossplane(cluster);

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { binaryPath, buildDirectory, builds, etcdBuild, type GoBuild } from '../../scripts/lib/builds.ts';
 import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { run } from '../../scripts/lib/command.ts';
@@ -58,7 +58,7 @@ function ofOneProgram(name: string, image: string, build: GoBuild, path: string,
       names: [image],
       files: [{ path, from: binaryPath(build, program) }, authorities],
       entrypoint: [path],
-      ...present({ user }),
+      ...omitUndefined({ user }),
     }),
   };
 }

@@ -7,7 +7,7 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
@@ -36,7 +36,7 @@ const volumeFor = (
 ): PersistentVolume => ({
   metadata: { name: `pvc-${uid}`, annotations: { [MADE_BY]: provisioner } },
   spec: {
-    ...present({ accessModes: spec.accessModes, storageClassName: spec.storageClassName }),
+    ...omitUndefined({ accessModes: spec.accessModes, storageClassName: spec.storageClassName }),
     capacity: { storage: spec.resources?.requests?.storage ?? '' },
     claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
     persistentVolumeReclaimPolicy: 'Delete',

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { adminKubeconfig } from './layout.ts';
@@ -16,7 +16,7 @@ const root = join(import.meta.dirname, '../..');
 /** Runs kubectl in the repository root, so that the paths in the documentation resolve. */
 export function adminKubectl(args: readonly string[], input?: string): Promise<string> {
   return run([binaryPath(builds.kubernetes, 'kubectl'), `--kubeconfig=${adminKubeconfig}`, ...args], {
-    ...present({ input }),
+    ...omitUndefined({ input }),
     cwd: root,
     timeoutMs: COMPONENT_TIMEOUT_MS + 10_000,
   });

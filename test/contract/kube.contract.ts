@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { isKubeError, type Kube, type KubeErrorReason, resources, type Stored } from '../../runtime/ports/kube.ts';
 
 const { configmaps, leases, namespaces, pods } = resources;
@@ -58,7 +58,7 @@ export const kubeContract = (
       data: Record<string, string>,
       labels?: Record<string, string>,
     ): ConfigMap => ({
-      metadata: { name: objectName, namespace, ...present({ labels }) },
+      metadata: { name: objectName, namespace, ...omitUndefined({ labels }) },
       data,
     });
     const at = (objectName: string) => ({ resource: configmaps, namespace, name: objectName });

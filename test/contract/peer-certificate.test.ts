@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { describe, test } from 'node:test';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { peerNames } from '../../functions/tls/certificate-names.ts';
 import { peers } from '../../runtime/adapters/peers.ts';
@@ -61,7 +61,7 @@ const start = async (
     keyFile: await file('tls.key', own.key),
     trustedCAFile: joinsAutoTls ? undefined : await file('ca.crt', ca.certificate),
     clientCertAuth: !joinsAutoTls,
-    ...present({ allowedName }),
+    ...omitUndefined({ allowedName }),
   };
   const initialCluster = members.map(({ name, peerURL }) => ({ name, peerURL }));
   const config = buildConfig(version, place, bench.path(place.name, 'data'), {

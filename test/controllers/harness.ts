@@ -14,7 +14,7 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, hasPeerURL, inUseSecretName, LABELS, ROLE_VOTER } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts';
 import { startWatchCache, type WatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
@@ -441,7 +441,7 @@ export const createHarness = ({
       startWatchCache<T>({
         kube: direct,
         resource,
-        ...present({ labelSelector }),
+        ...omitUndefined({ labelSelector }),
         index,
         clock,
         random: () => 0.5,

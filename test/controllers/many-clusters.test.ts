@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
@@ -108,7 +108,7 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
       resource,
       index: byLabel,
       clock: harness.clock,
-      ...present({ labelSelector }),
+      ...omitUndefined({ labelSelector }),
     });
 
   globalThis.gc?.();

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS } from '../../api/names.ts';
-import type { Struct } from '../../functions/composing/exchange.ts';
+import type { Struct } from '../../functions/composing/protocol.ts';
 import type { Installed, SimulatedStep } from '../../kubectl/cluster/forecast.ts';
 import { applyMergePatch } from '../../kubectl/commands/plan/edit.ts';
 import { simulate } from '../../kubectl/simulate/simulate.ts';

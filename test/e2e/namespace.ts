@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import {
@@ -90,7 +90,7 @@ export const useNamespace = ({ cluster, kube }: Connection, namespace: string): 
       await retryDuringStartup(() => kubectl(['apply', '-f', '-'], { input }));
     },
     list: async (resource, labelSelector) =>
-      (await kube.list(resource, { namespace, ...present({ labelSelector }) })).items,
+      (await kube.list(resource, { namespace, ...omitUndefined({ labelSelector }) })).items,
     get: (resource, name) => kube.get({ resource, namespace, name }),
   };
 };

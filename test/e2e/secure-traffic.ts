@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { connect as tlsConnect } from 'node:tls';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, connectionConfigMapName, PORTS, TLS_FILES } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { EtcdError, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../runtime/ports/secrets.ts';
@@ -80,7 +80,7 @@ export const secureTraffic = async (
   const schemeOf = (transport: Transport): 'http' | 'https' => (transport === undefined ? 'http' : 'https');
   const dial = (ip: string, transport: Transport): EtcdMemberClient => {
     const url = `${schemeOf(transport)}://${ip.includes(':') ? `[${ip}]` : ip}:${PORTS.client}`;
-    return createMemberClient({ url, ...present({ tls: transport }) });
+    return createMemberClient({ url, ...omitUndefined({ tls: transport }) });
   };
 
   /** Tries one member with one transport. Closes the client after an error to avoid gRPC's reconnect backoff. */

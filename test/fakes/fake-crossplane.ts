@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parse } from 'yaml';
 import { GROUP, VERSION } from '../../api/names.ts';
-import type { Condition, Requirements } from '../../functions/composing/exchange.ts';
+import type { Condition, Requirements } from '../../functions/composing/protocol.ts';
 import { type PipelineResult, runPipeline, select } from '../../functions/run-pipeline.ts';
 import { compose } from '../../functions/steps.ts';
 import { type Resource, resources } from '../../runtime/ports/kube.ts';

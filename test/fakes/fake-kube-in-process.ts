@@ -2,7 +2,7 @@
  * Implements the Kubernetes port directly on the fake API server's store, without HTTP, for tests that run a scenario
  * thousands of times. It passes the same contract tests as the HTTP fake and the real API server.
  */
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { labelSelector } from '../../runtime/adapters/kube/label-selector.ts';
 import {
   apiVersionOf,
@@ -143,7 +143,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
 
     create: (resource, object, options) => {
       const { name = '', namespace } = object.metadata ?? {};
-      const ref = { resource, name, ...present({ namespace }) };
+      const ref = { resource, name, ...omitUndefined({ namespace }) };
       return call(nameOf('create', ref), options, () =>
         read(store.create(resource, typed(resource, object), options?.fieldManager ?? 'unknown')),
       );
@@ -156,7 +156,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
 
     apply: (resource, object, options) => {
       const { name = '', namespace } = object.metadata ?? {};
-      const ref = { resource, name, ...present({ namespace }) };
+      const ref = { resource, name, ...omitUndefined({ namespace }) };
       const description = nameOf('apply', ref, options.subresource);
       const request: Write = {
         kind: 'apply',

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import jsonpatch from 'fast-json-patch';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { apiVersionOf, type JsonPatchOperation, type Resource, resources } from '../../runtime/ports/kube.ts';
 import { applyFields, conflictsOf, type ListTypes, type Owners, takeFields } from './fake-kube-apply.ts';
 import {
@@ -363,7 +363,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   /** Keeps only the changes that a write to this (sub)resource is allowed to make. */
   const restrict = (resource: Resource, live: Obj, next: Obj, subresource: string | undefined): Obj => {
     const { uid, name, creationTimestamp, resourceVersion } = live.metadata;
-    if (subresource === 'status') return { ...live, ...present({ status: next.status }) };
+    if (subresource === 'status') return { ...live, ...omitUndefined({ status: next.status }) };
     const result: Obj = {
       ...next,
       apiVersion: live.apiVersion,

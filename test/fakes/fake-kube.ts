@@ -8,7 +8,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { KubeVerb } from '../../runtime/adapters/kube/call.ts';
 import { plainAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
@@ -160,7 +160,7 @@ const parsePath = (
   if (resource === undefined) return undefined;
   return {
     resource,
-    ...present({ namespace, name, subresource }),
+    ...omitUndefined({ namespace, name, subresource }),
   };
 };
 
@@ -366,7 +366,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       if (observed.verb === 'create') {
         if (!isObject(body ?? null)) throw new StatusError(400, 'BadRequest', 'the body is not an object');
         const object = structuredClone(body as JsonObject);
-        object.metadata = { ...(object.metadata as JsonObject), ...present({ namespace }) };
+        object.metadata = { ...(object.metadata as JsonObject), ...omitUndefined({ namespace }) };
         return reply(201, store.create(resource, object, manager, query.get('dryRun') === 'All'));
       }
       throw new StatusError(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');

@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import type { Compose, Requirements } from '../../functions/composing/exchange.ts';
+import type { Compose, Requirements } from '../../functions/composing/protocol.ts';
 import { listenInsecurely } from '../../functions/server/listener.ts';
 import { createMetrics } from '../../functions/server/metrics.ts';
 import { createRunner } from '../../functions/server/runner.ts';

@@ -2,7 +2,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REAL_PLANNER } from '../scenarios/simulate.ts';
 import { type ExplorationResult, explore, type Sweep } from './explorer.ts';
 import { brokenPlanner, injectedBugs } from './injected-bugs.ts';
@@ -74,7 +74,7 @@ for (const [i, sweep] of all.entries()) {
       // Time left over from earlier sweeps is shared among the remaining ones.
       seconds: secondsLeft() / (all.length - i),
       states: options.states,
-      ...present({ depth: options.depth }),
+      ...omitUndefined({ depth: options.depth }),
     },
     (states) => process.stderr.isTTY && process.stderr.write(`\r${sweep.name}: ${states} states`),
   );

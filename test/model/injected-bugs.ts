@@ -132,7 +132,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
         : {
             do: 'BringUp',
             why: 'its volume is gone',
-            places: [
+            placements: [
               {
                 member: named(slot.member),
                 incarnation: slot.incarnation,
@@ -161,7 +161,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
 };
 
 function bringUpAttempt(s: ClusterState): Step | undefined {
-  const places = (s.quorum?.status.bootstrap?.members ?? []).flatMap(({ name, incarnation }) => {
+  const placements = (s.quorum?.status.bootstrap?.members ?? []).flatMap(({ name, incarnation }) => {
     const slot = s.slots.find(({ member }) => member.name === name);
     if (slot === undefined || slot.member.pods.some((pod) => pod.incarnation === incarnation)) return [];
     const config = bootstrapConfig(s, slot, incarnation);
@@ -177,7 +177,7 @@ function bringUpAttempt(s: ClusterState): Step | undefined {
           },
         ];
   });
-  return places.length === 0 ? undefined : { do: 'BringUp', why: 'a new attempt', places };
+  return placements.length === 0 ? undefined : { do: 'BringUp', why: 'a new attempt', placements };
 }
 
 /** The real planner with one broken rule and no invariant checks. */

@@ -89,7 +89,7 @@ const FAULTS: readonly {
     preservesData: true,
     inject: ({ w: sim, roll: random }) => {
       const member = pick(random, sim.members);
-      if (member?.finalized === true) member.deleting = true;
+      if (member?.hasFinalizer === true) member.deleting = true;
       else if (member !== undefined) sim.members = sim.members.filter((one) => one !== member);
     },
   },

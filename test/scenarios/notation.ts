@@ -21,7 +21,7 @@ import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdMemberSpec, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { clientURL, incarnationName, memberName, peerURL } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
@@ -70,8 +70,8 @@ const metadataOf = ({ label }: Shape): { labels?: Record<string, string> } =>
 export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
   clusterName: CLUSTER,
   version: shape.version,
-  storage: { medium: shape.medium, retention: shape.retention, ...present({ retainFor: shape.retainFor }) },
-  ...present({ options: shape.options }),
+  storage: { medium: shape.medium, retention: shape.retention, ...omitUndefined({ retainFor: shape.retainFor }) },
+  ...omitUndefined({ options: shape.options }),
   template: {
     metadata: metadataOf(shape),
     spec: { containers: [{ name: 'etcd', image: shape.template }] },
@@ -357,7 +357,7 @@ const parseSlot = (line: string, shape: Shape): ObservedMember => {
   const reason = fields.get('reason');
   const status: EtcdMemberStatus = {
     ...(fields.has('phase') ? { phase: fields.get('phase') as NonNullable<EtcdMemberStatus['phase']> } : {}),
-    ...present({ incarnation }),
+    ...omitUndefined({ incarnation }),
     ...(fields.has('id') ? { memberID: fields.get('id') ?? '' } : {}),
     ...(fields.has('cluster') ? { clusterID: fields.get('cluster') ?? '' } : {}),
     ...(reason === undefined
@@ -382,11 +382,11 @@ const parseSlot = (line: string, shape: Shape): ObservedMember => {
     deleting: fields.has('deleting'),
     composed: !fields.has('dropped'),
     controllerUID: CLUSTER_UID,
-    finalized: !fields.has('unfinalized'),
+    hasFinalizer: !fields.has('unfinalized'),
     firstClusterUID: fields.get('claim') ?? (fields.has('unfinalized') ? undefined : CLUSTER_UID),
     retry: fields.has('retry'),
     leadRequested: fields.has('lead'),
-    claimedPod: fields.has('begun') ? incarnationName(name, fields.get('begun') ?? '') : undefined,
+    recordedPod: fields.has('begun') ? incarnationName(name, fields.get('begun') ?? '') : undefined,
     spec: memberSpec(shape),
     status,
     templateHash: templateHash(shape),
@@ -421,7 +421,7 @@ const parseDefrag = (name: string, fields: ReadonlyMap<string, string>): Observe
       : [{ name: target, outcome: 'Pending' as const, reason: 'InProgress', dbSizeBefore: Number(size) * 2 ** 20 }]),
     ...membersOf('left', { name: '', outcome: 'Pending' }),
   ];
-  const rule = present({
+  const rule = omitUndefined({
     all: fields.has('all') ? true : undefined,
     freeSpaceAbove: fields.get('free'),
     quotaUsageAbove: fields.get('quota'),

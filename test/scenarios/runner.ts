@@ -14,7 +14,7 @@
  * whose input describes a cluster (see notation.ts) and whose result is the planner's decision and the reported status.
  */
 import { parseOrdinal, peerURL } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { ObservedForeign } from '../../runtime/core/cluster/observed.ts';
 import type { Retention, Step } from '../../runtime/core/cluster/steps.ts';
 import { findViolation } from '../../runtime/core/invariants.ts';
@@ -98,7 +98,7 @@ export const describeStep = (step: Step): string => {
     case 'AbandonAttempt':
       return `AbandonAttempt: ${step.why}`;
     case 'BringUp':
-      return `BringUp ${step.places.map(({ member, incarnation, initialState, createVolume }) => `${member.name}-${incarnation}(${initialState}${createVolume ? ', with a volume' : ''})`).join(' ')}: ${step.why}`;
+      return `BringUp ${step.placements.map(({ member, incarnation, initialState, createVolume }) => `${member.name}-${incarnation}(${initialState}${createVolume ? ', with a volume' : ''})`).join(' ')}: ${step.why}`;
     case 'RecordClusterID':
       return `RecordClusterID ${step.clusterID}`;
     case 'BeginTakeover':
@@ -535,7 +535,7 @@ export const runCommand = (sim: Simulation, directive: string): string => {
         ? undefined
         : {
             service: 'mydb',
-            ...present({
+            ...omitUndefined({
               clusterID,
               keepOldMembers: fields.has('keep') ? true : undefined,
               snapshotFirst: fields.has('backup') ? true : undefined,
@@ -586,8 +586,8 @@ const deleteObject = (sim: Simulation, what: string, which: string): string => {
       return 'ok';
     case 'member': {
       const member = sim.members.find(({ name }) => name === which);
-      if (member?.finalized === false) sim.members = sim.members.filter((one) => one !== member);
-      return member?.finalized === false ? 'ok' : markDeleted(member);
+      if (member?.hasFinalizer === false) sim.members = sim.members.filter((one) => one !== member);
+      return member?.hasFinalizer === false ? 'ok' : markDeleted(member);
     }
     case 'pod':
       return markDeleted(podOf(sim, which));

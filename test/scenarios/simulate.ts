@@ -14,12 +14,12 @@ import type {
 } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, parseOrdinal, peerURL } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { RetainedMember } from '../../api/retained-volume.ts';
 import { acceptSpec } from '../../functions/composing/accepted.ts';
 import type { Cluster as FunctionCluster } from '../../functions/composing/cluster.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
-import type { RunFunctionRequest } from '../../functions/composing/exchange.ts';
+import type { RunFunctionRequest } from '../../functions/composing/protocol.ts';
 import { desiredOrdinals, memberKey } from '../../functions/composing/slots.ts';
 import { mustReadEtcdCluster } from '../../runtime/controllers/observe/etcd-cluster.ts';
 import type { Fact } from '../../runtime/core/cluster/fact.ts';
@@ -143,10 +143,10 @@ export type SimMember = {
   deleting: boolean;
   composed: boolean;
   controllerUID: string | undefined;
-  finalized: boolean;
+  hasFinalizer: boolean;
   firstClusterUID: string | undefined;
   retry: boolean;
-  claimedPod: string | undefined;
+  recordedPod: string | undefined;
   shape: Shape;
   status: EtcdMemberStatus;
 };
@@ -609,7 +609,7 @@ export const turnKubelet = (sim: Simulation): void => {
 };
 
 const removeMemberObject = (sim: Simulation, member: SimMember): void => {
-  if (member.finalized) member.deleting = true;
+  if (member.hasFinalizer) member.deleting = true;
   else sim.members = sim.members.filter((one) => one !== member);
 };
 
@@ -684,7 +684,7 @@ export const turnCrossplane = (sim: Simulation): void => {
     replicas: etcdCluster.replicas,
     version,
     medium,
-    ...present({ recovery: etcdCluster.recovery, takeover: etcdCluster.takeover }),
+    ...omitUndefined({ recovery: etcdCluster.recovery, takeover: etcdCluster.takeover }),
     ...(sim.restoring ? { restore: { source: { pvc: { claimName: 'backups', subPath: 'orders.db' } } } } : {}),
   };
   if (sim.quorum === undefined) {
@@ -736,10 +736,10 @@ export const turnCrossplane = (sim: Simulation): void => {
         deleting: false,
         composed: true,
         controllerUID: etcdCluster.uid,
-        finalized: false,
+        hasFinalizer: false,
         firstClusterUID: undefined,
         retry: false,
-        claimedPod: undefined,
+        recordedPod: undefined,
         shape,
         status: {},
       });
@@ -988,10 +988,10 @@ const observedContext = (sim: Simulation): Observed => {
       deleting: member.deleting,
       composed: member.composed,
       controllerUID: member.controllerUID,
-      finalized: member.finalized,
+      hasFinalizer: member.hasFinalizer,
       firstClusterUID: member.firstClusterUID ?? member.status.clusterUID,
       retry: member.retry,
-      claimedPod: member.claimedPod,
+      recordedPod: member.recordedPod,
       spec: memberSpec(member.shape) satisfies EtcdMemberSpec,
       status: member.status,
       templateHash: templateHash(member.shape),
@@ -1091,7 +1091,7 @@ const buildOperationStatus = (sim: Simulation, s: ClusterState, step: BeginOpera
     step: 'begun',
     since: new Date(sim.now).toISOString(),
     why: step.why,
-    ...present({ memberID: step.memberID, cause: step.cause }),
+    ...omitUndefined({ memberID: step.memberID, cause: step.cause }),
     ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? nextToken(sim) } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
@@ -1214,11 +1214,11 @@ function* bringUp(sim: Simulation, decision: Decision, placement: Placement): Ge
   if (member === undefined) return undefined;
   const name = incarnationName(member.name, placement.incarnation);
   const clusterUID = decision.clusterState.quorum?.controllerUID;
-  if (!member.finalized || member.claimedPod !== name) {
+  if (!member.hasFinalizer || member.recordedPod !== name) {
     // The API server adds no finalizer to an object that is being deleted.
-    if (member.deleting && !member.finalized) return undefined;
-    member.finalized = true;
-    member.claimedPod = name;
+    if (member.deleting && !member.hasFinalizer) return undefined;
+    member.hasFinalizer = true;
+    member.recordedPod = name;
     member.firstClusterUID = clusterUID ?? member.firstClusterUID;
     sim.volumes.push(...sim.early.filter((one) => one.name === name));
     sim.early = sim.early.filter((one) => one.name !== name);
@@ -1226,7 +1226,7 @@ function* bringUp(sim: Simulation, decision: Decision, placement: Placement): Ge
   }
   const memory = member.shape.medium === 'Memory';
   if (sim.podRejection !== undefined || sim.namespaceTerminating) {
-    if (placement.createVolume || memory) member.claimedPod = undefined;
+    if (placement.createVolume || memory) member.recordedPod = undefined;
     return { reason: 'PodRefused', message: sim.podRejection ?? 'the namespace is being terminated' };
   }
   if (placement.createVolume && !sim.volumes.some((volume) => volume.name === name)) {
@@ -1256,8 +1256,8 @@ function* seedVolume(
   if (member === undefined) return undefined;
   const name = incarnationName(member.name, step.incarnation);
   const memory = member.shape.medium === 'Memory';
-  member.finalized = true;
-  member.claimedPod = memory ? undefined : name;
+  member.hasFinalizer = true;
+  member.recordedPod = memory ? undefined : name;
   yield;
   if (sim.podRejection !== undefined) return { reason: 'PodRefused', message: sim.podRejection };
   if (!memory && !sim.volumes.some((one) => one.name === name)) {
@@ -1330,7 +1330,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     case 'BringUp': {
       let stepError: Cause | undefined;
-      for (const placement of step.places) stepError = (yield* bringUp(sim, decision, placement)) ?? stepError;
+      for (const placement of step.placements) stepError = (yield* bringUp(sim, decision, placement)) ?? stepError;
       return stepError;
     }
     case 'RecordClusterID':
@@ -1360,11 +1360,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       for (const member of sim.members) {
         if (member.deleting) continue;
         const slot = clusterState.slots.find((one) => one.member.uid === member.uid);
-        if (!member.finalized) {
+        if (!member.hasFinalizer) {
           if (slot?.incarnation === undefined || !hasPodOrVolume(slot)) continue;
-          member.claimedPod = incarnationName(member.name, slot.incarnation);
+          member.recordedPod = incarnationName(member.name, slot.incarnation);
         }
-        member.finalized = true;
+        member.hasFinalizer = true;
         member.firstClusterUID = step.clusterUID;
         yield;
       }
@@ -1637,7 +1637,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       const member = sim.members.find(({ name }) => name === operation?.target);
       if (member !== undefined && operation !== undefined) {
         const token = replacedIncarnation(operation);
-        member.claimedPod = token === undefined ? undefined : incarnationName(member.name, token);
+        member.recordedPod = token === undefined ? undefined : incarnationName(member.name, token);
       }
       yield;
       sim.abandoned = sim.abandoned.filter((id) => id !== operation?.recovery?.clusterID);
@@ -1696,7 +1696,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       }
       if (!step.done) return undefined;
       const member = sim.members.find(({ name }) => name === operation?.target);
-      if (member !== undefined) member.claimedPod = undefined;
+      if (member !== undefined) member.recordedPod = undefined;
       yield;
       const { operation: _gone, ...rest } = clusterState.quorum?.status ?? {};
       writeQuorum(sim, decision, rest);
@@ -1735,7 +1735,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
           (one) => one.member === member.name && step.volumes.some(({ uid }) => uid === one.uid),
         );
         if (volume === undefined || member.deleting) continue;
-        Object.assign(member, { finalized: true, claimedPod: volume.name, firstClusterUID: sim.quorum?.controllerUID });
+        Object.assign(member, {
+          hasFinalizer: true,
+          recordedPod: volume.name,
+          firstClusterUID: sim.quorum?.controllerUID,
+        });
         yield;
       }
       for (const { uid } of step.volumes) {
@@ -1755,7 +1759,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       for (const { uid } of step.members) {
         const member = sim.members.find((one) => one.uid === uid);
         if (member === undefined) continue;
-        member.finalized = false;
+        member.hasFinalizer = false;
         if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
         yield;
       }
@@ -1776,7 +1780,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         const member = sim.members.find((one) => one.uid === uid);
         const left = [...sim.pods, ...sim.volumes].filter((object) => object.member === member?.name);
         if (member === undefined || !left.every((object) => object.deleting && behind.includes(object.uid))) continue;
-        member.finalized = false;
+        member.hasFinalizer = false;
         if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
         yield;
       }

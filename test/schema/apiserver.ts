@@ -13,7 +13,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { present } from '../../api/present.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { binaryPath, ensureBuilds, ensureEtcd, kubernetesBuild } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { requestedKubernetes, versions } from '../../scripts/lib/versions.ts';
@@ -182,7 +182,7 @@ const startDedicatedServer = async (
             path,
             headers: {
               authorization,
-              ...present({ 'impersonate-user': as }),
+              ...omitUndefined({ 'impersonate-user': as }),
               ...(text === undefined ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(text) }),
             },
             signal: AbortSignal.timeout(REQUEST_DEADLINE_MS),

@@ -10,7 +10,7 @@ import { after, before, it } from 'node:test';
 import { parse } from 'yaml';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Struct } from '../../functions/composing/exchange.ts';
+import type { Struct } from '../../functions/composing/protocol.ts';
 import { render } from '../../functions/policy/pipeline.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { binaryPath, builds } from '../../scripts/lib/builds.ts';

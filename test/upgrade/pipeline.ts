@@ -6,7 +6,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Compose, RunFunctionRequest, Struct } from '../../functions/composing/exchange.ts';
+import type { Compose, RunFunctionRequest, Struct } from '../../functions/composing/protocol.ts';
 
 export type Cluster = {
   readonly spec: object;

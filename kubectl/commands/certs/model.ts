@@ -1,6 +1,6 @@
 /** Builds the result of `certs`: a cluster's certificates, when they expire and who renews them. No Secret is read. */
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Cause, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -76,7 +76,7 @@ const buildCertificateInfo = (
       secret,
       // A user-provided Secret may also be managed by a Certificate.
       renewedBy: source === 'CertManager' || found !== undefined ? 'cert-manager' : 'you',
-      ...present({
+      ...omitUndefined({
         endsAt: notAfter,
         renewedAt: renewalTime,
         problem: found === undefined ? undefined : issuanceProblem(found),
@@ -100,7 +100,7 @@ export const buildCertificateReport = (
     namespace: observed.namespace,
     at: new Date(observed.now).toISOString(),
     items: used.flatMap((one) => buildCertificateInfo(ifKnown(issued) ?? [], one)),
-    ...present({
+    ...omitUndefined({
       firstEndsAt: quorum?.status?.certificatesExpireAt,
       problem: valid?.status === 'False' ? causeOf(valid) : undefined,
     }),

@@ -6,7 +6,7 @@ import { formatBytes } from '../../../api/bytes.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import {
   type Fields,
@@ -56,14 +56,14 @@ export const takeFields = (
   names: readonly string[],
 ): Record<string, unknown> | undefined => {
   const isAny = (value: unknown): value is unknown => value !== undefined;
-  const found = present(Object.fromEntries(names.map((name) => [name, fields.take(`${at}.${name}`, isAny)])));
+  const found = omitUndefined(Object.fromEntries(names.map((name) => [name, fields.take(`${at}.${name}`, isAny)])));
   return Object.keys(found).length === 0 ? undefined : found;
 };
 
 /** A snapshot location, which has the same fields in both APIs. */
 export const convertStore = (fields: Fields, at: string) => {
   const names = ['endpoint', 'bucket', 'key', 'region', 'forcePathStyle', 'credentialsSecretRef'];
-  return present({
+  return omitUndefined({
     s3: takeFields(fields, `${at}.s3`, names),
     pvc: takeFields(fields, `${at}.pvc`, ['claimName', 'subPath']),
   });
@@ -105,7 +105,7 @@ const convertContainer = ({ fields, warn }: Subject): Pick<EtcdClusterSpec, 'ver
   const at = `${path}[etcd].`;
   const etcd = trackFields(containers.find(({ name }) => name === 'etcd'));
   etcd.take('name', isString);
-  const resources = present({
+  const resources = omitUndefined({
     requests: quantities(etcd.take('resources.requests', isRecord)),
     limits: quantities(etcd.take('resources.limits', isRecord)),
   });
@@ -133,7 +133,7 @@ const convertPodSettings = (subject: Subject) => {
   const scheduling = takeFields(fields, at, ['affinity', 'topologySpreadConstraints']);
   const same = takeFields(fields, at, ['nodeSelector', 'tolerations', 'priorityClassName', 'imagePullSecrets']);
   const additionalMetadata = takeFields(fields, 'spec.podTemplate.metadata', ['labels', 'annotations']);
-  return { ...(scheduling && renameSelectors(scheduling, subject)), ...same, ...present({ additionalMetadata }) };
+  return { ...(scheduling && renameSelectors(scheduling, subject)), ...same, ...omitUndefined({ additionalMetadata }) };
 };
 
 type Storage = { readonly storage: NonNullable<EtcdClusterSpec['storage']>; readonly limited: boolean };
@@ -146,7 +146,7 @@ const convertStorage = ({ fields, warn }: Subject, needsVolume: boolean): Storag
     const isUsual = (value: unknown): value is unknown => JSON.stringify(value) === '["ReadWriteOnce"]';
     fields.take(`${claimed}.accessModes`, isUsual);
     const storageClassName = fields.take(`${claimed}.storageClassName`, isString);
-    return { storage: present({ size, storageClassName }), limited: true };
+    return { storage: omitUndefined({ size, storageClassName }), limited: true };
   }
   const limit = fields.take(`${directory}.sizeLimit`, isQuantity);
   const size = String(limit ?? DEFAULT_SIZE);
@@ -293,9 +293,9 @@ export const convertClusterSpec = (subject: Subject): Readonly<Record<string, un
   return {
     replicas,
     version,
-    ...present({ image }),
+    ...omitUndefined({ image }),
     storage: stored.storage,
-    ...present({ resources, options: convertOptions(subject, stored) }),
+    ...omitUndefined({ resources, options: convertOptions(subject, stored) }),
     ...convertPodSettings(subject),
     ...convertSecurity(subject),
     ...(subject.takesOver ? { takeover: buildTakeover(subject) } : {}),

@@ -1,6 +1,6 @@
 /** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, for `kubectl etcd convert`. */
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fields, isList, isRecord, isString, trackFields } from '../../util/fields.ts';
 import { convertClusterSpec, convertStore, takeFields, type Warn, warnUnconverted } from './cluster.ts';
 
@@ -74,7 +74,7 @@ const convertSchedule = (old: OldObject, rename: Rename): Manifest => {
   }
   const schedule = fields.take('spec.schedule', isString);
   const metadata = convertMetadata(fields, withNameSuffix(name, '', MAX_CLUSTER_NAME_LENGTH));
-  const spec = present({ ...convertBackupSpec(old, rename), schedule });
+  const spec = omitUndefined({ ...convertBackupSpec(old, rename), schedule });
   return { apiVersion: API_VERSION, kind: 'EtcdSnapshotSchedule', metadata, spec };
 };
 

@@ -3,7 +3,7 @@
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -23,7 +23,7 @@ export const newDefrag = (name: string, namespace: string, cluster: string, rule
   apiVersion: API_VERSION,
   kind: 'EtcdDefrag',
   metadata: { name, namespace },
-  spec: { clusterRef: { name: cluster }, ttlSecondsAfterFinished: TTL_SECONDS, ...present({ rule }) },
+  spec: { clusterRef: { name: cluster }, ttlSecondsAfterFinished: TTL_SECONDS, ...omitUndefined({ rule }) },
 });
 
 export const defragTask = (
@@ -39,7 +39,7 @@ export const defragTask = (
   defrag,
   stage,
   says,
-  ...present({ reclaimedBytes }),
+  ...omitUndefined({ reclaimedBytes }),
 });
 
 const membersText = (count: number): string => `${count} member${count === 1 ? '' : 's'}`;

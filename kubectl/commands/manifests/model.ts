@@ -7,7 +7,7 @@ import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus } from '../../cluster/status.ts';
 
@@ -34,7 +34,7 @@ const buildReplicaSet = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet =
   return {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
-    metadata: { name, ...present({ namespace }), labels: matchLabels },
+    metadata: { name, ...omitUndefined({ namespace }), labels: matchLabels },
     spec: {
       replicas: 1,
       selector: { matchLabels },
@@ -66,7 +66,7 @@ const buildService = ({ metadata = {}, spec = {} }: Service): Service => {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { ...present({ name, namespace }), labels: Object.fromEntries(own) },
+    metadata: { ...omitUndefined({ name, namespace }), labels: Object.fromEntries(own) },
     spec: { ...(clusterIP === 'None' ? { clusterIP } : {}), ...others },
   };
 };

@@ -8,7 +8,7 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcl
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
@@ -100,10 +100,10 @@ const planNewCluster = async (
   const { members, ...simulated } = simulateNew(installed, ref.name, ref.namespace, desired);
   const [first] = members;
   const volume = first?.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
-  const makes = first && { members: members.length, version: first.spec.version, ...present({ volume }) };
+  const makes = first && { members: members.length, version: first.spec.version, ...omitUndefined({ volume }) };
   return {
     outcome: simulated.refusal === undefined ? 'New' : 'Refused',
-    ...present({ makes }),
+    ...omitUndefined({ makes }),
     ...simulated,
     remarks: isKnown
       ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']

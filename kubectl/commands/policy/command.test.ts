@@ -50,7 +50,7 @@ describe('kubectl etcd policy', () => {
     const found = lines(printed);
     for (const line of [
       'demo gets 2 fields from policies and complies with all limits.',
-      'plan-free 10 Enforce: rejects and sets 2 fields',
+      'plan-free 10 Enforce: applies defaults, rejects violations 2 fields',
       'version spec 3.6.16',
       'storage.size plan-free 8Gi, instead of 4Gi from all',
       'resources.limits.memory spec 1Gi, instead of 512Mi from plan-free',

@@ -4,7 +4,7 @@
  */
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Cause, type Condition, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
@@ -108,7 +108,7 @@ const effectiveFields = ({ given }: Accepted, { spec, origins }: Effective): Eff
       const insteadOf = policyDefaults
         .filter((candidate) => candidate.path === field && candidate.policy !== policy)
         .map(({ policy: other, value: offered }) => ({ policy: other, value: offered }));
-      return { field, value, ...present({ policy }), insteadOf };
+      return { field, value, ...omitUndefined({ policy }), insteadOf };
     });
 };
 
@@ -136,9 +136,9 @@ const matchedPolicy = (
   const { order = 0, mode, existing, limits } = policy?.spec ?? {};
   return {
     name,
-    ...present({ order: policy === undefined ? applied?.order : order, mode, existing, limits }),
+    ...omitUndefined({ order: policy === undefined ? applied?.order : order, mode, existing, limits }),
     patches: [...new Set(applied?.patches?.map(({ target }) => target))],
-    ...present({ violation: violations?.[name], waiting: waiting?.[name], audited: audited?.[name] }),
+    ...omitUndefined({ violation: violations?.[name], waiting: waiting?.[name], audited: audited?.[name] }),
   };
 };
 
@@ -169,7 +169,7 @@ export const buildPolicyReport = (
     namespace,
     at: new Date(now).toISOString(),
     state: complianceState(conditions.get('PolicyCompliant'), refusal, names),
-    ...present({ refusal }),
+    ...omitUndefined({ refusal }),
     policies: policies.sort(byPrecedence),
     fields: accepted === undefined || effective === undefined ? [] : effectiveFields(accepted, effective),
     notShown: missingIn([observed.etcdCluster, observed.quorum, ...(names.length === 0 ? [] : [found])]),

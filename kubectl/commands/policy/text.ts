@@ -37,7 +37,7 @@ const fieldRow = ({ field, value, policy, insteadOf }: EffectiveField): Cell[] =
   ];
 };
 
-const MODES = { Enforce: 'rejects and sets', Audit: 'only warns' } as const;
+const MODES = { Enforce: 'applies defaults, rejects violations', Audit: 'only warns' } as const;
 
 const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonly EffectiveField[]): Cell[] => {
   const fields = given.filter(({ policy }) => policy === name).length;

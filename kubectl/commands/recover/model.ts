@@ -3,7 +3,7 @@
  * the user can exit at any point and anyone can resume.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation, MemberProblem } from '../../advice/explain.ts';
@@ -116,7 +116,7 @@ const listSources = (
       name,
       revision,
       loses: describeLoss(revision, loss?.lastRevision),
-      ...present({ takenAt }),
+      ...omitUndefined({ takenAt }),
     })),
   ].sort((a, b) => Number(BigInt(b.revision) - BigInt(a.revision))),
 ];
@@ -189,7 +189,7 @@ export const buildRecovery = (
     state,
     sentence,
     stage,
-    ...present({ waitsFor, runtimeProblem }),
+    ...omitUndefined({ waitsFor, runtimeProblem }),
     troubles: isOpen ? troubles : [],
     actions: isOpen
       ? [...staleConfirmationActions(status, name, kubectl), ...explanation.actions.filter(isNotRecoverCommand)]
@@ -197,7 +197,7 @@ export const buildRecovery = (
     data: isOpen ? listSources(status, unresponsive) : [],
     consents,
     unheard: membersToWaitFor(observed, troubles, consents),
-    ...present({
+    ...omitUndefined({
       keptBy,
       clusterID: status.clusterID,
       progress: describeProgress(stage, status, waitsFor),

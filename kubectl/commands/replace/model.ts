@@ -1,6 +1,6 @@
 /** Builds the result of `replace`: whether a member can be replaced safely, and the progress of the replacement. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
@@ -136,7 +136,7 @@ export const planReplacement = (observed: ObservedCluster, member: EtcdMember, k
   const why = findBlocker(observed, member, votes, kubectl);
   const problem = status.members?.find((one) => one.name === name)?.problem;
   const rest = {
-    ...present({ others: votes.serving, incarnation: member.status?.incarnation }),
+    ...omitUndefined({ others: votes.serving, incarnation: member.status?.incarnation }),
     remarks: problem === undefined ? [] : problemRemarks(name, problem),
   };
   return {
@@ -164,7 +164,7 @@ export const followReplacement = (
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;
   const isNew = !isLeaving && incarnation !== undefined && incarnation !== former;
-  const rest = present({ incarnation });
+  const rest = omitUndefined({ incarnation });
   if (isNew && serving === true && operation === undefined) {
     const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
     return { ...buildReport(ref, 'Done', says), ...rest };

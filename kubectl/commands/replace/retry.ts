@@ -1,7 +1,7 @@
 /** Builds the result of `retry`: what the operator will retry, and the outcome. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
@@ -45,7 +45,7 @@ export const buildRetry = (observed: ObservedCluster, member: EtcdMember, isRequ
     namespace: observed.namespace,
     stage,
     says,
-    ...present({ problem }),
+    ...omitUndefined({ problem }),
   });
   if (hasRetryRequest(member)) return report('Running', `A retry of ${name} has been requested.`);
   if (serving && !exhausted)

@@ -6,7 +6,7 @@ import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdqu
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
@@ -219,7 +219,7 @@ export const planRestore = (
   const clusterID = quorum?.status?.clusterID;
   const toChoice = (one: EtcdSnapshot): Choice => ({
     snapshot: one.metadata.name ?? '',
-    ...present({ takenAt: one.status?.completionTime, revision: one.status?.revision }),
+    ...omitUndefined({ takenAt: one.status?.completionTime, revision: one.status?.revision }),
     loses: describeLoss(one, quorum?.status ?? {}, revision, now),
   });
   const refusal = findClusterBlocker(name, quorum, kubectl);
@@ -236,7 +236,7 @@ export const planRestore = (
             'Nothing was changed.',
             { purpose: 'restore one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
           ];
-    return { ...buildReport(observed, 'Refused', ...says), ...present({ revision }), choices };
+    return { ...buildReport(observed, 'Refused', ...says), ...omitUndefined({ revision }), choices };
   }
   const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
   if (chosen === undefined) {
@@ -248,7 +248,7 @@ export const planRestore = (
   const choice = toChoice(chosen);
   return {
     ...buildReport(observed, 'Ready', `${name} would lose ${choice.loses}.`),
-    ...present({ revision }),
+    ...omitUndefined({ revision }),
     choices: [choice],
     remarks: [
       ...repeatWarning(restores, wanted, observed),

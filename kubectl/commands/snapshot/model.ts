@@ -7,7 +7,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
@@ -64,7 +64,7 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
     name: metadata.name ?? '',
     cluster: spec.clusterRef.name,
     phase,
-    ...present({
+    ...omitUndefined({
       takenAt: phase === 'Complete' ? completionTime : undefined,
       revision,
       sizeBytes: artifact?.sizeBytes,
@@ -72,7 +72,7 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
       member,
     }),
     encrypted: spec.destination.encryption !== undefined,
-    ...present({
+    ...omitUndefined({
       proof: proof === undefined ? undefined : { result: proof.result, time: proof.time },
       problem: snapshotProblem(snapshot),
     }),
@@ -91,7 +91,7 @@ export const buildSnapshotList = (
   kind: 'SnapshotList',
   namespace,
   at: new Date(now).toISOString(),
-  ...present({ cluster }),
+  ...omitUndefined({ cluster }),
   items: snapshots
     .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
     .toSorted((a, b) => createdAt(b) - createdAt(a))
@@ -126,7 +126,7 @@ const buildTask = (namespace: string, stage: TaskStage, says: string, snapshot?:
   namespace,
   stage,
   says,
-  ...present({ snapshot: snapshot === undefined ? undefined : snapshotInfo(snapshot) }),
+  ...omitUndefined({ snapshot: snapshot === undefined ? undefined : snapshotInfo(snapshot) }),
 });
 
 export const readyTask = (namespace: string, says: string, snapshot?: EtcdSnapshot): SnapshotTask =>

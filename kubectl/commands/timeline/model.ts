@@ -9,7 +9,7 @@ import { type EventDetails, fromAnnotations } from '../../../api/event-details.t
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
 import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
@@ -99,7 +99,7 @@ const changeEntries = ({
   ].map(
     ({ kind, target, why, since, at, outcome, traceID }): Entry => ({
       ...{ at: since, what: target === undefined ? kind : `${kind} ${target}` },
-      ...present({ until: at, traceID }),
+      ...omitUndefined({ until: at, traceID }),
       why: why === undefined ? outcome : `${why}; ${outcome}`,
       isTrouble: outcome === 'abandoned',
     }),
@@ -160,7 +160,7 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
       return [
         {
           ...{ at: occurrence.at, what: operation, why: `${why}; ${outcome}` },
-          ...present({ until: end?.at }),
+          ...omitUndefined({ until: end?.at }),
           isTrouble: outcome === 'abandoned',
         },
       ];
@@ -170,7 +170,9 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
     const [first = '', last] = eventTimes(occurrence.event);
     // Repeated events produce one entry that spans from the first to the last.
     if (!Object.hasOwn(REASONS, reason) || isCovered || occurrence.at !== first) return [];
-    return [{ at: first, ...present({ until: last }), what: reason, why: message, isTrouble: type === 'Warning' }];
+    return [
+      { at: first, ...omitUndefined({ until: last }), what: reason, why: message, isTrouble: type === 'Warning' },
+    ];
   });
 };
 
@@ -182,7 +184,7 @@ const restoreEntries = ({ pastRestores = [], recovered = [], loss }: Partial<Etc
   })),
   ...recovered.map(({ at, survivor, etcdSnapshot, uri, lost }) => ({
     ...{ at, what: `Recovery from ${survivor ?? etcdSnapshot ?? uri ?? '?'}`, isTrouble: true },
-    ...present({ why: lost?.message }),
+    ...omitUndefined({ why: lost?.message }),
   })),
   ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'ongoing', isTrouble: true }]),
 ];
@@ -197,7 +199,7 @@ const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
       : [
           {
             ...{ at: startTime, what: `Snapshot ${metadata.name}` },
-            ...present({ until: completionTime }),
+            ...omitUndefined({ until: completionTime }),
             why:
               phase === 'Complete'
                 ? `${size}up to revision ${revision ?? '?'}`
@@ -265,7 +267,7 @@ export const buildTimeline = (
     name: observed.name,
     namespace: observed.namespace,
     at: new Date(observed.now).toISOString(),
-    ...present({ changesSince: first?.since }),
+    ...omitUndefined({ changesSince: first?.since }),
     entries: entries
       .filter(({ at, until = at }) => Date.parse(until) >= from)
       .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),

@@ -1,7 +1,7 @@
 /** Adapts the entries of `kubectl etcd timeline` for the page: readable titles, tool names, and repeated events merged. */
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.js';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { ifKnown, known, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { buildTimeline, type Entry } from '../timeline/model.ts';
@@ -94,7 +94,7 @@ const toPageEvent = ({ at, until, what, why, isTrouble }: Entry): PageEvent => {
   return {
     at,
     title: isReason(what) ? reasonTitle(what) : what.replace(OPERATION_KIND, reasonTitle),
-    ...present({
+    ...omitUndefined({
       reason: isReason(what) ? what : undefined,
       detail: why === undefined ? undefined : formatTimestamps(why),
       durationMs: durationMs >= 1_000 ? durationMs : undefined,

@@ -1,5 +1,5 @@
 /** Parses the members' Prometheus metrics and keeps a short history of them for the page. */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 
 /** A cumulative histogram bucket: the number of writes since the member started that took at most `atMost` seconds. */
 type Bucket = { readonly atMost: number; readonly count: number };
@@ -46,7 +46,7 @@ export const parseMetrics = (text: string): Gauges => {
     return Number.isFinite(value) ? value : undefined;
   };
   return {
-    ...present({
+    ...omitUndefined({
       databaseBytes: finiteValue('etcd_mvcc_db_total_size_in_bytes'),
       usedBytes: finiteValue('etcd_mvcc_db_total_size_in_use_in_bytes'),
       quotaBytes: finiteValue('etcd_server_quota_backend_bytes'),
@@ -135,7 +135,7 @@ export const latestMemberMetrics = ({ samples }: MetricsHistory): readonly Membe
     const first = samples.find(({ pods }) => pods.has(pod))?.pods.get(pod);
     return {
       pod,
-      ...present({
+      ...omitUndefined({
         databaseBytes,
         usedBytes,
         quotaBytes,

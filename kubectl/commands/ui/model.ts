@@ -4,7 +4,7 @@
  */
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
@@ -124,7 +124,11 @@ const describeDatabase = (
   );
   return {
     sizes,
-    ...present({ quotaBytes, volume, reclaimableBytes: unused.length === 0 ? undefined : Math.max(0, ...unused) }),
+    ...omitUndefined({
+      quotaBytes,
+      volume,
+      reclaimableBytes: unused.length === 0 ? undefined : Math.max(0, ...unused),
+    }),
     ...(quotaBytes === undefined || volume === undefined
       ? {}
       : { limitedBy: volume.limitBytes < quotaBytes ? 'volume' : 'quota' }),
@@ -151,7 +155,7 @@ export const buildClusterPage = (facts: PageInput, kubectl: Kubectl): ClusterPag
     explanation,
     timeline: timeline.events,
     certificates,
-    ...present({
+    ...omitUndefined({
       snapshots,
       space: 'missing' in space ? undefined : space,
       editRevertedBy: suggestsEdit ? explanation.keptBy : undefined,

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
 import {
   type EventInput,
@@ -161,9 +161,9 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
     cachedEvents.set(key, entry);
     evictOldest(cachedEvents);
     const event: Event = {
-      metadata: { name: entry.name, namespace, ...present({ annotations: note.annotations }) },
+      metadata: { name: entry.name, namespace, ...omitUndefined({ annotations: note.annotations }) },
       involvedObject: {
-        ...present({ apiVersion: about.apiVersion, kind: about.kind }),
+        ...omitUndefined({ apiVersion: about.apiVersion, kind: about.kind }),
         ...(meta?.namespace === undefined ? {} : { namespace: meta.namespace }),
         ...(meta?.name === undefined ? {} : { name: meta.name }),
         ...(meta?.resourceVersion === undefined ? {} : { resourceVersion: meta.resourceVersion }),
@@ -172,7 +172,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       type: note.type,
       reason: note.reason,
       message,
-      ...present({ action: note.action }),
+      ...omitUndefined({ action: note.action }),
       source: { component },
       reportingComponent: component,
       reportingInstance: instance,

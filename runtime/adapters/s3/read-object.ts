@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest, toBucketError } from './bucket.ts';
 
@@ -42,7 +42,7 @@ export async function* readObject(
     const { tag } = objectInfo ?? {};
     const rest = {
       ...(received === 0n ? {} : { Range: `bytes=${received}-` }),
-      ...present({ IfMatch: tag }),
+      ...omitUndefined({ IfMatch: tag }),
     };
     const before = received;
     try {

@@ -8,7 +8,7 @@ import {
   S3Client,
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest } from './bucket.ts';
 import { readObject } from './read-object.ts';
@@ -65,7 +65,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
           credentials: {
             accessKeyId: to.credentials.accessKeyId,
             secretAccessKey: to.credentials.secretAccessKey,
-            ...present({ sessionToken: to.credentials.sessionToken }),
+            ...omitUndefined({ sessionToken: to.credentials.sessionToken }),
           },
         }),
   };
@@ -83,7 +83,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
     encryption:
       to.encryption === undefined
         ? {}
-        : { ServerSideEncryption: to.encryption.mode, ...present({ SSEKMSKeyId: to.encryption.kmsKeyID }) },
+        : { ServerSideEncryption: to.encryption.mode, ...omitUndefined({ SSEKMSKeyId: to.encryption.kmsKeyID }) },
     checksum: checksums === 'WHEN_SUPPORTED' ? { ChecksumAlgorithm: 'CRC32' } : {},
   };
 };
@@ -157,7 +157,7 @@ export const createS3Store = (
               new ListObjectsV2Command({
                 Bucket,
                 Prefix: prefix,
-                ...present({ ContinuationToken: token }),
+                ...omitUndefined({ ContinuationToken: token }),
               }),
               http,
             ),

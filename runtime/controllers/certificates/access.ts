@@ -3,7 +3,7 @@
  */
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import {
   formerPasswords,
@@ -110,7 +110,7 @@ const readStoredPasswords = (view: SecretView | undefined): StoredPasswords => {
     };
   const [password, next] = [text(view, 'password'), text(view, 'next')];
   return {
-    ...present({ password, next }),
+    ...omitUndefined({ password, next }),
     former: formerPasswords(text(view, 'former')),
   };
 };
@@ -175,7 +175,7 @@ const formerClientCertificate = (
   read: ReadSecret,
 ): Pick<EtcdTls, 'certificate' | 'key'> =>
   view?.is === 'there' && view.secret.type === IN_USE_TYPE && read(view.secret, view.secret).leaf?.keyMatches === true
-    ? present({ certificate: bytes(view, 'tls.crt'), key: bytes(view, 'tls.key') })
+    ? omitUndefined({ certificate: bytes(view, 'tls.crt'), key: bytes(view, 'tls.key') })
     : {};
 
 const buildTlsConfig = (

@@ -15,7 +15,7 @@ const CHANGED: Outcome = {
 /** Puts a certificate into use, or changes the CAs that members and clients trust. */
 export const useCertificate = async (
   stepCtx: StepContext,
-  { role, what, from, authorities, versions, authority }: StepOf<'UseCertificate'>,
+  { role, what, from, authorities, versions, caSubject }: StepOf<'UseCertificate'>,
 ): Promise<Outcome> => {
   const { ctx, observed } = stepCtx;
   const purpose = PURPOSES[role];
@@ -25,7 +25,7 @@ export const useCertificate = async (
   const source = what === 'widen' ? inUse : offered;
   if (source.is !== 'there') return CHANGED;
   if (what !== 'widen' && versions.from?.split(',')[0] !== source.secret.metadata.resourceVersion) return CHANGED;
-  const changes = what === 'widen' || (what === 'pass on' && authority !== undefined);
+  const changes = what === 'widen' || (what === 'pass on' && caSubject !== undefined);
   await writeInUseSecret(stepCtx, {
     purpose,
     data: { ...normalizedKeyPair(source.secret), 'ca.crt': Buffer.from(authorities).toString('base64') },

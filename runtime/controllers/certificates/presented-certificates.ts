@@ -4,7 +4,7 @@
  */
 
 import { PORTS, peerHost } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
 import type { ControllerContext } from '../context.ts';
@@ -41,7 +41,7 @@ export const withPresentedCertificates = async (
       ]);
       return {
         ...pod,
-        shows: present({ server, peer: peers }),
+        shows: omitUndefined({ server, peer: peers }),
       };
     });
     return { ...member, pods: await Promise.all(pods) };

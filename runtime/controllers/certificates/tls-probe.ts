@@ -2,7 +2,7 @@
  * Verifies that members accept new TLS connections. etcd reloads its certificate on every handshake, so the
  * controller's existing connection can keep working while every new client is rejected.
  */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import type { TlsCheck } from '../context.ts';
 
@@ -51,7 +51,8 @@ export const createTlsProbe = (): TlsProbe => {
   let delivered: { readonly certificate: string | undefined; readonly until: number } | undefined;
 
   const record = ({ container, now }: TlsCheck, error: unknown): string | undefined => {
-    if (isConclusive(error)) results.set(container, { at: now, ...present({ failure: handshakeFailure(error) }) });
+    if (isConclusive(error))
+      results.set(container, { at: now, ...omitUndefined({ failure: handshakeFailure(error) }) });
     const result = results.get(container);
     return result !== undefined && now - result.at < UNCONFIRMED_MS ? result.failure : undefined;
   };

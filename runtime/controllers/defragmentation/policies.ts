@@ -2,7 +2,7 @@
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type PolicyObserved, planPolicy, splitTimeZone } from '../../core/defragmentation/policy.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
@@ -60,7 +60,7 @@ const buildDefrag = ({ metadata, spec }: Stored<EtcdDefragPolicy>, name: string)
   },
   spec: {
     clusterRef: spec.clusterRef,
-    ...present({ rule: spec.rule, ttlSecondsAfterFinished: spec.ttlSecondsAfterFinished }),
+    ...omitUndefined({ rule: spec.rule, ttlSecondsAfterFinished: spec.ttlSecondsAfterFinished }),
   },
 });
 

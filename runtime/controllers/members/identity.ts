@@ -36,7 +36,7 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
   for (const slot of stepCtx.decision.clusterState.slots) {
     const { member, incarnation } = slot;
     if (member.deleting) continue;
-    if (member.finalized) await reserveSlot(stepCtx, member, member.spec.resourceRefs ?? []);
+    if (member.hasFinalizer) await reserveSlot(stepCtx, member, member.spec.resourceRefs ?? []);
     else if (incarnation !== undefined && hasPodOrVolume(slot)) {
       await reserveSlot(
         stepCtx,
@@ -66,7 +66,7 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
 export const clearQuorumStatus = async (stepCtx: StepContext): Promise<Outcome> => {
   const { ctx, observed, signal, decision } = stepCtx;
   if (decision.clusterState.quorum?.status.returning !== undefined) {
-    // A previous leader may already have reattached the volumes. Acting on a stale cache would bootstrap a second
+    // Another controller replica may already have reattached the volumes. Acting on a stale cache would bootstrap a second
     // cluster.
     const labelSelector = `${LABELS.cluster}=${observed.cluster}`;
     const { namespace } = observed;

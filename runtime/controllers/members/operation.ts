@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
 import type { BeginOperation, StepOf } from '../../core/cluster/steps.ts';
 import { type EndOperation, emptiedStatus, isEmptied, observedAfterEnd } from '../../core/members/end-operation.ts';
@@ -34,7 +34,7 @@ const buildOperationStatus = (
     step: 'begun',
     since: new Date(observed.now).toISOString(),
     why: step.why,
-    ...present({ memberID: step.memberID, cause: step.cause }),
+    ...omitUndefined({ memberID: step.memberID, cause: step.cause }),
     ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? ctx.generateToken() } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),

@@ -1,6 +1,6 @@
 /** Starts members, and restarts them on the same volume by deleting their Pods. */
 import { incarnationName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';
 import type { Cause } from '../../core/report/status-input.ts';
@@ -34,7 +34,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
     config: placement.config,
-    ...present({ trust: placement.trust }),
+    ...omitUndefined({ trust: placement.trust }),
     clusterUID: decision.clusterState.quorum?.controllerUID,
     ...(fill === undefined
       ? {}
@@ -49,7 +49,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
   };
   const name = incarnationName(member.name, placement.incarnation);
   await raiseRevisionFloor(stepCtx, name);
-  if (!member.finalized || member.claimedPod !== name)
+  if (!member.hasFinalizer || member.recordedPod !== name)
     await reserveSlot(stepCtx, placement.member, incarnationRefs(incarnation));
   let volumeCreated = !placement.createVolume;
   try {
@@ -73,7 +73,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
 };
 
 export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Promise<Outcome> => {
-  const causes = await Promise.all(step.places.map((placement) => startMember(stepCtx, placement)));
+  const causes = await Promise.all(step.placements.map((placement) => startMember(stepCtx, placement)));
   const cause = causes.find((one) => one !== undefined);
   return cause === undefined ? DONE : { was: 'refused', cause };
 };

@@ -3,7 +3,7 @@
  * member's client port does not respond, its revision may still be available from the metrics port.
  */
 import { addressURL, PORTS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
 import { isBehind, NO_ENTRIES } from '../../core/members/commit-entry.ts';
@@ -108,7 +108,7 @@ export const probeMember = async (
   const check = { container, now: ctx.clock.elapsed(), error };
   const call = { signal, deadlineMs: STATUS_DEADLINE_MS };
   const tlsFailure = deleting ? undefined : await ctx.clientFactory.probeTls(cluster, pod, check, call);
-  return { etcd, ...present({ metrics, entries, tlsFailure }) };
+  return { etcd, ...omitUndefined({ metrics, entries, tlsFailure }) };
 };
 
 /** A member with the result of its status request. */

@@ -7,7 +7,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
 import { isTopologyKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
@@ -84,7 +84,7 @@ type Selection = {
   readonly fieldSelector?: string;
   readonly name: string;
   /** True if the term selects only by zone or region, in which case another matching node may appear at any time. */
-  readonly isArea: boolean;
+  readonly isZonal: boolean;
 };
 
 /** Converts a term to the selectors of a list request, or returns undefined if the API server cannot select by it. */
@@ -101,7 +101,7 @@ const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
     ...(selectors.length === 0 ? {} : { labelSelector: selectors.join(',') }),
     ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
     name: names.length === 0 ? selectors.join(',') : names.join(', '),
-    isArea: matchFields.length === 0 && matchExpressions.every(({ key }) => isTopologyKey(key)),
+    isZonal: matchFields.length === 0 && matchExpressions.every(({ key }) => isTopologyKey(key)),
   };
 };
 
@@ -137,7 +137,7 @@ export const nodesOfVolume = async (
     nodes.push(...(await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal })).items);
   }
   const names = selections.map((one) => one?.name).join(', ');
-  return known({ nodes, names, isArea: selections.some((one) => one?.isArea === true) });
+  return known({ nodes, names, isZonal: selections.some((one) => one?.isZonal === true) });
 };
 
 /**
@@ -159,18 +159,18 @@ export const observeVolumeNode = async (
     const found = await nodesOfVolume(ctx.kube, name, signal);
     if (!found.known) return found;
     if (found.value === undefined) return known({ name: 'any node', node: { is: 'ready' } });
-    const { nodes, isArea, names } = found.value;
+    const { nodes, isZonal, names } = found.value;
     const unreported = nodes.find((node) => observedNode(node) === undefined);
     if (unreported !== undefined) return unknown(`node ${unreported.metadata?.name} has not reported its status yet`);
     // The zone's only node may be in the middle of being replaced. The volume still exists, and the next node can mount
     // it.
-    if (nodes.length === 0 && isArea) {
+    if (nodes.length === 0 && isZonal) {
       return unknown(`there is no node in ${names}, where PersistentVolume ${name} can be mounted`);
     }
     const nodeName = nodes.length === 1 ? nodes[0]?.metadata?.name : undefined;
     return known({
       name: `node ${names}`,
-      ...present({ nodeName }),
+      ...omitUndefined({ nodeName }),
       node: pickHealthiestNode(nodes.flatMap((node) => observedNode(node) ?? [])),
     });
   } catch (error) {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, SEED_ROLE } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -36,7 +36,7 @@ describe('the template hash', () => {
     const reordered: EtcdMemberSpec = {
       ...spec(),
       version,
-      ...present({ options }),
+      ...omitUndefined({ options }),
       template: { spec: template.spec, metadata: template.metadata },
     };
     assert.equal(templateHash(reordered), templateHash(spec()));

@@ -3,7 +3,7 @@
  * date comes directly from the API server or etcd.
  */
 import { LABELS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { needsPresentedCertificates } from '../../core/certificates/ca-change.ts';
 import { knownOr } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedPod, ObservedQuorum } from '../../core/cluster/observed.ts';
@@ -113,7 +113,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...(unlabelled.known && unlabelled.value.length === 0 ? {} : { unlabelled }),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...present({ budgetTaken, auth, retained, oldMembers, oldOperators: operators }),
+    ...omitUndefined({ budgetTaken, auth, retained, oldMembers, oldOperators: operators }),
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
     timeouts: ctx.nodeTimeouts,

@@ -1,6 +1,6 @@
 /** Discovers the members of the cluster being taken over and requests their status. */
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, knownOr, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { mayHaveOldMembers, oldService } from '../../core/cluster/old-members.ts';
@@ -33,7 +33,7 @@ const parseEndpoints = (
               // The certificate of a machine outside Kubernetes does not include a Service name.
               ...(domain === undefined ? {} : { tlsName: targetRef === undefined ? ip : dnsName(domain, hostname) }),
               // Kubernetes copies the Service's labels to its EndpointSlices.
-              ...present({ managedBy: metadata.labels?.['app.kubernetes.io/managed-by'] }),
+              ...omitUndefined({ managedBy: metadata.labels?.['app.kubernetes.io/managed-by'] }),
             },
           ],
     ),

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Step, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { maxRevision } from '../../core/restore/in-place.ts';
@@ -52,7 +52,7 @@ const appendPastRestore = (
       since,
       at: timestamp(stepCtx),
       lostClusterID: clusterID,
-      ...present({ stoppedAt, revisionBefore, verified }),
+      ...omitUndefined({ stoppedAt, revisionBefore, verified }),
       ...end,
     },
   ].slice(-MAX_HISTORY);
@@ -132,7 +132,7 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, st
         keys: String(keys),
         sha256,
         sizeBytes,
-        ...present({ etcdVersion, clusterID, hash }),
+        ...omitUndefined({ etcdVersion, clusterID, hash }),
       },
     },
   });

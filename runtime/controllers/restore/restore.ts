@@ -1,7 +1,7 @@
 /** Executes the steps that bootstrap a new cluster from a snapshot. */
 
 import { randomUUID } from 'node:crypto';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { REVISION_BUMP } from '../../core/restore/seeding.ts';
@@ -67,7 +67,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
       uri: source,
       revisionBefore: revision,
       revisionAfter: String(step.revision),
-      ...present({ sha256: snapshot }),
+      ...omitUndefined({ sha256: snapshot }),
     },
   });
   return DONE;

@@ -3,7 +3,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import {
   type LastSnapshotObserved,
   type LastSnapshotStep,
@@ -124,7 +124,7 @@ export const createPermanentSnapshot = async (
     // It has no owner, so that it outlives the cluster, and no schedule label, so that retention does not delete it.
     metadata: {
       name: step.name,
-      ...present({ namespace }),
+      ...omitUndefined({ namespace }),
       labels: { ...clusterLabels(name), 'app.kubernetes.io/name': 'etcd-snapshot' },
     },
     spec: { clusterRef: { name }, destination: step.destination },

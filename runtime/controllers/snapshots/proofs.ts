@@ -4,7 +4,7 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, CONTAINER, parseOrdinal } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Fact, known, unknown } from '../../core/cluster/fact.ts';
 import {
@@ -172,9 +172,9 @@ const placementOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>
     image: etcd?.image,
     imageVersion: version,
     inMemory: storage.medium === 'Memory',
-    ...present({ storageClassName }),
+    ...omitUndefined({ storageClassName }),
     ...(limit === undefined ? {} : { memoryLimit: String(limit) }),
-    ...present({
+    ...omitUndefined({
       nodeSelector: pod.nodeSelector,
       tolerations: pod.tolerations,
       imagePullSecrets: pod.imagePullSecrets,

@@ -6,7 +6,7 @@ import type {
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
@@ -119,7 +119,7 @@ const withStored = (
     ...status,
     stored: {
       count,
-      ...present({ sizeBytes, oldest }),
+      ...omitUndefined({ sizeBytes, oldest }),
     },
   };
 };

@@ -4,7 +4,7 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import {
@@ -74,7 +74,7 @@ export const observedCluster = (
       ...(tls?.client?.operatorClientSecretName === undefined
         ? {}
         : { clientSecret: inUseSecretName(name, 'operator-client') }),
-      ...present({ rootSecret }),
+      ...omitUndefined({ rootSecret }),
     },
   };
 };

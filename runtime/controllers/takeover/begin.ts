@@ -1,5 +1,5 @@
 /** Records the start of a takeover that the user has confirmed, and the cluster's members at that time. */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { knownOr } from '../../core/cluster/fact.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
@@ -14,7 +14,13 @@ export const beginTakeover = async (
     clusterID,
     // A snapshot of the old members then needs the root password.
     ...(knownOr(stepCtx.observed.auth?.enabled, false) ? { authEnabled: true } : {}),
-    takingOver: { clusterID, since, size: oldMembers.length, oldMembers: [...oldMembers], ...present({ peerAutoTLS }) },
+    takingOver: {
+      clusterID,
+      since,
+      size: oldMembers.length,
+      oldMembers: [...oldMembers],
+      ...omitUndefined({ peerAutoTLS }),
+    },
   });
   return DONE;
 };

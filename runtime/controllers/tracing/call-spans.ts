@@ -1,5 +1,5 @@
 /** Records each write to the API server or etcd as a span. A span holds the request's target, never its payload. */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { apiVersionOf, type Kube, KubeError, type Ref, type Resource } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes } from '../../ports/tracing.ts';
@@ -61,7 +61,7 @@ export const withCallSpans = (ctx: ControllerContext, calls: FinishedSpan[], now
         kind: 'client',
         startMs,
         endMs: now(),
-        attributes: { ...attributes, ...present({ 'http.response.status_code': status }) },
+        attributes: { ...attributes, ...omitUndefined({ 'http.response.status_code': status }) },
         ...(error === undefined ? {} : { error: errorType(error) }),
       });
     };
@@ -88,7 +88,7 @@ export const withCallSpans = (ctx: ControllerContext, calls: FinishedSpan[], now
         'http.request.method': method,
         'url.template': path,
         ...(ctx.apiServer === undefined ? {} : addressOf(ctx.apiServer)),
-        ...present({ 'k8s.namespace.name': namespace }),
+        ...omitUndefined({ 'k8s.namespace.name': namespace }),
         ...(resource.plural === 'pods' ? { 'k8s.pod.name': name } : {}),
         'etcd_operator.object.kind': resource.kind,
         'etcd_operator.object.name': name,

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Decision } from '../../core/plan.ts';
 import {
   type Change,
@@ -175,7 +175,7 @@ export const createChangeTracer = (ctx: ControllerContext, onEnd: (end: ChangeEn
       attempts: (before?.attempts ?? 0) + 1,
       calls: appendCalls(before?.calls ?? [], reconcile.calls),
       attributes: stepAttributes(decision, outcome),
-      ...present({ error }),
+      ...omitUndefined({ error }),
     };
     if (outcome === 'applied') closeStepSpan(tracked);
   };
@@ -298,7 +298,7 @@ const rootAttributes = (
 ): SpanAttributes => ({
   'k8s.namespace.name': namespace,
   'etcd_operator.cluster.name': name,
-  ...present({ 'etcd_operator.cluster.uid': clusterUID }),
+  ...omitUndefined({ 'etcd_operator.cluster.uid': clusterUID }),
   'etcd_operator.change.id': id,
   'etcd_operator.change.kind': kind,
   'etcd_operator.change.targets': targets.map(({ member }) => member).join(','),

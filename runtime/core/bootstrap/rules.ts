@@ -181,7 +181,7 @@ export const formCluster: Rule<Unbootstrapped> = {
       return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: `${other.name} belongs to another attempt` };
     }
 
-    const places: Placement[] = [];
+    const placements: Placement[] = [];
     const terminated: ObjectName[] = [];
     let running = 0;
     for (const { name, incarnation } of attempt.members) {
@@ -193,7 +193,7 @@ export const formCluster: Rule<Unbootstrapped> = {
       const { pod } = slot;
       const config = bootstrapConfig(s, slot, incarnation);
       if (pod === undefined && config !== undefined) {
-        places.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
+        placements.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
       } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
         terminated.push(named(pod));
       } else if (pod?.container.state === 'running') {
@@ -204,7 +204,7 @@ export const formCluster: Rule<Unbootstrapped> = {
       s.slots.filter(({ member }) => attempt.members.some(({ name }) => name === member.name)),
     );
     if (refused !== undefined) return refused;
-    if (places.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, places };
+    if (placements.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, placements };
     if (terminated.length > 0) {
       return {
         do: 'DeletePods',

@@ -125,7 +125,7 @@ const useCertificateStep = (
   fingerprint: leaf.fingerprint,
   authorities: trustBundle(authorities),
   versions: { from: certificate.version, inUse: inUseRecord(certificate)?.version },
-  ...(ca === undefined ? {} : { authority: ca.subject }),
+  ...(ca === undefined ? {} : { caSubject: ca.subject }),
 });
 
 /**

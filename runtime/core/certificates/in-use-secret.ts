@@ -3,7 +3,7 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseSecretName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 
 export type InUse = {
@@ -55,7 +55,7 @@ export const rootData = (
     .filter((one) => one !== undefined && one !== password && one !== next)
     .slice(0, MAX_FORMER_PASSWORDS);
   return {
-    ...present({ password, next }),
+    ...omitUndefined({ password, next }),
     ...(former.length === 0 ? {} : { former: JSON.stringify(former) }),
   };
 };
@@ -82,7 +82,7 @@ export const inUseSecret = ({ namespace, cluster, quorum, purpose, annotations, 
       name: inUseSecretName(cluster, purpose),
       namespace,
       labels: clusterLabels(cluster),
-      ...present({ annotations }),
+      ...omitUndefined({ annotations }),
       ownerReferences: owners(cluster, quorum),
     },
     data,

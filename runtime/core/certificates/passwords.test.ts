@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedAuth } from '../cluster/observed.ts';
@@ -146,7 +146,7 @@ const applyStep = (passwords: Passwords, step: Step): Passwords => {
     case 'KeepPassword': {
       if (step.as === 'inForce') return { ...passwords, kept: { password: secret } };
       const before = etcd.on && etcd.password === kept.next ? kept.next : kept.password;
-      return { ...passwords, kept: { ...present({ password: before }), next: secret } };
+      return { ...passwords, kept: { ...omitUndefined({ password: before }), next: secret } };
     }
     case 'EnableAuth':
       return { ...passwords, etcd: { on: true, password: secret }, recorded: true };

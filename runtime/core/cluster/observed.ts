@@ -208,7 +208,7 @@ export type ObservedMember = {
   readonly composed: boolean;
   /** UID of the EtcdCluster that controls it. */
   readonly controllerUID: string | undefined;
-  readonly finalized: boolean;
+  readonly hasFinalizer: boolean;
   /** UID of the first EtcdCluster that it belonged to. From its status, or from the annotation set with the finalizer. */
   readonly firstClusterUID: string | undefined;
   /** Whether the `retry` annotation is set, which restarts the member even though its data was rejected. */
@@ -216,7 +216,7 @@ export type ObservedMember = {
   /** Whether the `lead` annotation is set. */
   readonly leadRequested?: boolean;
   /** Name of its Pod in `spec.resourceRefs`, which the controller writes before creating the Pod. */
-  readonly claimedPod: string | undefined;
+  readonly recordedPod: string | undefined;
   readonly spec: EtcdMemberSpec;
   readonly status: EtcdMemberStatus;
   /** SHA-256 of the template in its spec. */

@@ -1,6 +1,6 @@
 /** The type of a planner rule, and helpers that all rules share. */
 import type { ConditionDetails } from '../../../api/conditions.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ClusterState, Slot } from './state.ts';
 import type { ObjectName, Step } from './steps.ts';
@@ -26,7 +26,7 @@ export type Rule<S extends ClusterState = ClusterState> = {
   /**
    * Whether later rules may run first after this rule's step has failed, so that a failing cleanup blocks no repair.
    */
-  readonly canWait?: (s: S) => boolean;
+  readonly deferOnFailure?: (s: S) => boolean;
 };
 
 export const STARTING_RECHECK_MS = 500;
@@ -39,7 +39,7 @@ export const wait = (reason: Reason, message: string, recheckMs?: number, detail
   do: 'Wait',
   reason,
   message,
-  ...present({ recheckMs, details }),
+  ...omitUndefined({ recheckMs, details }),
 });
 
 export type Replacement = {
@@ -51,5 +51,5 @@ export type Replacement = {
   /** The problem that this replacement repairs, which is counted against the repair budget. */
   readonly cause?: Reason;
   /** The step to execute instead while the repair budget does not allow the replacement. */
-  readonly instead?: Step | undefined;
+  readonly holdStep?: Step | undefined;
 };

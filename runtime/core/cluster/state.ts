@@ -183,7 +183,7 @@ const resolveIncarnation = (
     return listed ? recorded : (only(tokens) ?? recorded);
   }
   const existing = [...member.pods, ...member.volumes];
-  const begun = existing.find(({ name }) => name === member.claimedPod)?.incarnation;
+  const begun = existing.find(({ name }) => name === member.recordedPod)?.incarnation;
   return begun ?? recorded ?? only(existing.filter(({ deleting }) => !deleting).map((object) => object.incarnation));
 };
 

@@ -145,7 +145,7 @@ export type Step =
    * Writes the finalizer and the volume and Pod names to the EtcdMember, then creates the volume and the Pod. The names
    * are deterministic, so a retry creates no duplicates.
    */
-  | { readonly do: 'BringUp'; readonly why: string; readonly places: readonly Placement[] }
+  | { readonly do: 'BringUp'; readonly why: string; readonly placements: readonly Placement[] }
   /** One status write, which only `ForgetRecord` undoes. `recorded` means that another record already had the ID. */
   | { readonly do: 'RecordClusterID'; readonly clusterID: string; readonly recorded?: true }
   /** One status write before the first new member joins: the ID and members of the cluster that is taken over. */
@@ -494,7 +494,7 @@ export type Step =
       readonly authorities: string;
       readonly versions: { readonly from: string | undefined; readonly inUse: string | undefined };
       /** The new CA, for the Event. Only set while switching to a certificate from another CA. */
-      readonly authority?: string | undefined;
+      readonly caSubject?: string | undefined;
     }
   /** Updates a Pod annotation so that kubelets refresh the certificates now instead of within a minute. Idempotent. */
   | { readonly do: 'FetchCertificates'; readonly pods: readonly ObjectName[]; readonly certificates: string }

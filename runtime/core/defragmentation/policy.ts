@@ -6,7 +6,7 @@
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicySpec, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
@@ -73,7 +73,7 @@ const buildStatus = (observed: PolicyObserved, handled: Instant | undefined): Et
   const next: EtcdDefragPolicyStatus = {
     ...status,
     ...(handled === undefined ? {} : { lastScheduleTime: time(handled) }),
-    ...present({ lastSuccessfulTime }),
+    ...omitUndefined({ lastSuccessfulTime }),
     active: runs
       .filter((run) => !isFinished(run.status))
       .map(({ name }) => ({ name }))

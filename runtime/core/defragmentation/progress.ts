@@ -2,7 +2,7 @@
 
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
@@ -71,7 +71,7 @@ export const skipped = (member: EtcdDefragMember, now: Instant, reason: string, 
   ...member,
   outcome: 'Skipped',
   reason,
-  ...present({ dbSizeBefore: before === undefined ? undefined : clampSize(before) }),
+  ...omitUndefined({ dbSizeBefore: before === undefined ? undefined : clampSize(before) }),
   finishedAt: time(now),
 });
 

@@ -79,7 +79,7 @@ const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step =>
           .map((volume) => ({ ...named(volume), retain: retentionOf(s, slot, volume) })),
       ),
     release: slots
-      .filter((slot) => slot.member.finalized && isCleanedUp(s, slot))
+      .filter((slot) => slot.member.hasFinalizer && isCleanedUp(s, slot))
       .map(({ member }) => released(s, member)),
     // If another operator's Pods have this cluster's label, its PodDisruptionBudget has the same name as ours and still
     // protects them.
@@ -111,7 +111,7 @@ const wasOrphaned = (s: ClusterState): boolean =>
   );
 
 const releaseMembers = (slots: readonly Slot[]): Step => {
-  const members = slots.filter(({ member }) => member.finalized).map(({ member }) => named(member));
+  const members = slots.filter(({ member }) => member.hasFinalizer).map(({ member }) => named(member));
   const why =
     'the EtcdCluster was deleted with --cascade=orphan: Pods and volumes are kept, and are adopted if the same EtcdCluster is applied again';
   return members.length > 0 ? { do: 'LetGo', why, members } : wait('Deleting', why, RETRY_MS);
@@ -208,7 +208,7 @@ export const dropFinalizer: Rule = {
     const gone = s.slots.filter(
       (slot) =>
         slot.member.deleting &&
-        slot.member.finalized &&
+        slot.member.hasFinalizer &&
         isCleanedUp(s, slot) &&
         (s.clusterID === undefined ||
           // The member resumes from its retained volume, which is waiting for an EtcdMember that is not terminating.

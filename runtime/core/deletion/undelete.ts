@@ -170,5 +170,5 @@ export const deleteExpired: Rule = {
       Math.max(RETRY_MS, Math.min(MAX_EXPIRY_RECHECK_MS, next - now)),
     );
   },
-  canWait: ({ quorum }) => quorum !== undefined,
+  deferOnFailure: ({ quorum }) => quorum !== undefined,
 };

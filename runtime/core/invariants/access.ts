@@ -42,11 +42,11 @@ const connectingPods = (s: ClusterState): readonly ObservedPod[] =>
 export const certificatesTrusted: Invariant = {
   name: 'no member is presented with a certificate that it does not trust, and a CA stays trusted while a member presents a certificate from it',
   check: forSteps({
-    BringUp: (s, { places }) => {
+    BringUp: (s, { placements }) => {
       const needed = (s.observed.certificates ?? []).flatMap(({ role, inUse }) =>
         role === 'peer' && inUse.known ? (inUse.value?.secret.authorities ?? []) : [],
       );
-      const placement = places.find(
+      const placement = placements.find(
         ({ trust }) => trust?.peer !== undefined && needed.some(({ pem }) => trust.peer?.includes(pem) !== true),
       );
       return placement === undefined

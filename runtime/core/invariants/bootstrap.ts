@@ -14,7 +14,7 @@ import {
   waitsForNode,
 } from './invariant.ts';
 
-const existedBefore = ({ clusterID }: ClusterState): string | undefined =>
+const checkNeverExisted = ({ clusterID }: ClusterState): string | undefined =>
   clusterID === undefined ? undefined : `the cluster has existed with cluster ID ${clusterID}`;
 
 const podsAndVolumes = (s: ClusterState): readonly (ObservedPod | ObservedVolume)[] =>
@@ -23,19 +23,19 @@ const podsAndVolumes = (s: ClusterState): readonly (ObservedPod | ObservedVolume
 export const bootstrappedOnce: Invariant = {
   name: 'a cluster that has existed is never bootstrapped again',
   check: forSteps({
-    RecordAttempt: (s) => existedBefore(s) ?? stillExist(podsAndVolumes(s)),
+    RecordAttempt: (s) => checkNeverExisted(s) ?? stillExist(podsAndVolumes(s)),
     ClearAttempt: (s) => {
       if (s.clusterID !== undefined) return `the cluster exists with cluster ID ${s.clusterID}`;
       if (!s.observed.etcdCluster.known) return 'the EtcdCluster cannot be read and may record that the cluster exists';
       return servedBefore(s);
     },
-    BringUp: (s, { places }) => {
-      const recreated = places.find(
+    BringUp: (s, { placements }) => {
+      const recreated = placements.find(
         ({ createVolume, member, incarnation }) =>
-          createVolume && s.slots.some((slot) => slot.member.claimedPod === incarnationName(member.name, incarnation)),
+          createVolume && s.slots.some((slot) => slot.member.recordedPod === incarnationName(member.name, incarnation)),
       );
       if (recreated !== undefined) return `the volume of ${recreated.member.name} may have existed`;
-      const joined = places.find(
+      const joined = placements.find(
         ({ config, incarnation, member }) =>
           !isLocked(config) &&
           s.slots.some(
@@ -45,13 +45,13 @@ export const bootstrappedOnce: Invariant = {
           ),
       );
       if (joined !== undefined) return `${joined.member.name} has joined before and would start on an empty volume`;
-      if (!places.some(({ initialState }) => initialState === 'new')) return undefined;
+      if (!placements.some(({ initialState }) => initialState === 'new')) return undefined;
       const attempt = s.quorum?.status.bootstrap;
-      const isListed = places.every(({ member, incarnation }) =>
+      const isListed = placements.every(({ member, incarnation }) =>
         attempt?.members.some((one) => one.name === member.name && one.incarnation === incarnation),
       );
       const isCurrent = isListed && attempt?.abandoned === undefined;
-      return existedBefore(s) ?? (isCurrent ? undefined : 'it is not part of the recorded attempt');
+      return checkNeverExisted(s) ?? (isCurrent ? undefined : 'it is not part of the recorded attempt');
     },
     RecordClusterID: (s, { clusterID }) =>
       s.clusterID === undefined || s.clusterID === clusterID
@@ -87,9 +87,9 @@ const conflictingObjects = (s: ClusterState): readonly (ObservedPod | ObservedVo
 };
 
 const notRestoring = (s: ClusterState): string | undefined =>
-  existedBefore(s) ?? (s.quorum?.status.operation?.kind === 'Restore' ? undefined : 'no restore is recorded');
+  checkNeverExisted(s) ?? (s.quorum?.status.operation?.kind === 'Restore' ? undefined : 'no restore is recorded');
 
-const notOnlyRestored = (s: ClusterState): string | undefined => {
+const checkNoOtherObjects = (s: ClusterState): string | undefined => {
   const isOwn = belongsTo(recordedName(s.quorum?.status.operation));
   const other = conflictingObjects(s).find((object) => !object.deleting && !isOwn(object));
   return notRestoring(s) ?? (other === undefined ? undefined : `${other.name} also exists`);
@@ -101,14 +101,14 @@ export const restoredOnce: Invariant = {
     BeginRestore: (s) => {
       const running = s.quorum?.status.operation;
       return (
-        existedBefore(s) ??
+        checkNeverExisted(s) ??
         (running === undefined ? stillExist(conflictingObjects(s)) : `${running.kind} is in progress`)
       );
     },
-    SeedFromSnapshot: notOnlyRestored,
-    AdvanceRestore: notOnlyRestored,
+    SeedFromSnapshot: checkNoOtherObjects,
+    AdvanceRestore: checkNoOtherObjects,
     CompleteRestore: (s) =>
-      notOnlyRestored(s) ??
+      checkNoOtherObjects(s) ??
       (s.quorum?.status.operation?.step === 'starting' ? undefined : 'nothing has been restored yet'),
     AbandonRestore: (s) => notRestoring(s) ?? servedBefore(s),
   }),

@@ -13,11 +13,11 @@ export const verifiedBeforeServing: Invariant = {
       if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not verified`;
       return slot.pod?.config !== undefined && isLocked(slot.pod.config) ? undefined : `${target} is not locked`;
     },
-    BringUp: (s, { places }) => {
+    BringUp: (s, { placements }) => {
       const copy = s.slots
         .flatMap(({ member }) => member.volumes)
         .filter(({ name }) =>
-          places.some((placement) => name === incarnationName(placement.member.name, placement.incarnation)),
+          placements.some((placement) => name === incarnationName(placement.member.name, placement.incarnation)),
         )
         .find(({ namespace }) => namespace !== undefined && namespace !== s.observed.namespace);
       return copy === undefined ? undefined : `${copy.name} was copied from namespace ${copy.namespace}`;

@@ -59,7 +59,7 @@ const stillNeeded = (s: ClusterState, step: Step): string | undefined => {
 };
 
 const forcesNewCluster = (step: Step): boolean => {
-  const written = step.do === 'BringUp' ? step.places : step.do === 'Configure' ? step.pods : [];
+  const written = step.do === 'BringUp' ? step.placements : step.do === 'Configure' ? step.pods : [];
   return written.some(({ config }) => /^force-new-cluster: true/m.test(config));
 };
 
@@ -92,7 +92,7 @@ const duringRecovery: InvariantCheck = (s, step) => {
         : `${other.name} belongs to the lost cluster, and only the Fence step may stop it`;
     }
     case 'BringUp': {
-      const other = step.places.find(
+      const other = step.placements.find(
         (placement) => incarnationName(placement.member.name, placement.incarnation) !== own,
       );
       if (other !== undefined) return `${other.member.name} would also start, but is not the recovered member`;

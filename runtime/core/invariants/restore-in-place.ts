@@ -78,7 +78,7 @@ const duringReplacement: InvariantCheck = (s, step) => {
     }
     case 'BringUp': {
       const own = recordedName(s.quorum?.status.restoring);
-      const other = step.places.find(
+      const other = step.placements.find(
         (placement) => incarnationName(placement.member.name, placement.incarnation) !== own,
       );
       if (other !== undefined) return `${other.member.name} would also start, but is not the restored member`;

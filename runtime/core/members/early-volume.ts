@@ -63,7 +63,7 @@ export const deleteUnusedEarly: Rule = {
       : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
   },
   // Once a deleted cluster has lost its last finalizer, the cleanup would not be retried.
-  canWait: ({ slots }) => slots.some(({ member }) => !member.deleting),
+  deferOnFailure: ({ slots }) => slots.some(({ member }) => !member.deleting),
 };
 
 /** Whether a learner cannot be scheduled onto the node of its early volume, which other Pods may have filled since. */

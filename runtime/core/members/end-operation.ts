@@ -4,7 +4,7 @@
  */
 
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Observed, ObservedMember } from '../cluster/observed.ts';
 import type { StepOf } from '../cluster/steps.ts';
 
@@ -40,7 +40,7 @@ export const emptiedStatus = (
   const lastTransitionTime = new Date(now).toISOString();
   return {
     phase: removed ? 'Removed' : 'Pending',
-    ...present({ clusterID, clusterUID }),
+    ...omitUndefined({ clusterID, clusterUID }),
     observedGeneration: generation,
     conditions: [
       {

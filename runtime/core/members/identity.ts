@@ -118,7 +118,7 @@ export const adoptRecords: Rule = {
           observed.budget.controllerUID !== etcdCluster.uid) ||
         // Crossplane has recreated an EtcdMember whose Pod or volume still exists, so it needs its finalizer back.
         (s.clusterID !== undefined &&
-          s.occupied.some((slot) => !slot.member.deleting && !slot.member.finalized && hasPodOrVolume(slot)));
+          s.occupied.some((slot) => !slot.member.deleting && !slot.member.hasFinalizer && hasPodOrVolume(slot)));
       if (stale) return { do: 'Adopt', clusterUID: etcdCluster.uid };
     }
     if (s.clusterID !== undefined && quorum.status.clusterID !== s.clusterID)

@@ -137,7 +137,7 @@ const continueAddition = (
       return {
         do: 'BringUp',
         why: `${target} is joining as a learner`,
-        places: [placement(slot, incarnation, config, !memory && !begun)],
+        placements: [placement(slot, incarnation, config, !memory && !begun)],
       };
     }
     if (pod.config !== config.text) {
@@ -232,7 +232,7 @@ const continueRemoval = (
  */
 const maintainOtherMembers = (s: Bootstrapped, target: string): Step | undefined => {
   const recreation = recreatePods.evaluate(s);
-  const others = recreation?.do !== 'BringUp' || recreation.places.every(({ member }) => member.name !== target);
+  const others = recreation?.do !== 'BringUp' || recreation.placements.every(({ member }) => member.name !== target);
   return (others ? recreation : undefined) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s);
 };
 

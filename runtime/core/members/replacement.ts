@@ -1,6 +1,6 @@
 /** Chooses the next membership change. */
 
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { desiredSize } from '../cluster/old-members.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -89,7 +89,7 @@ export const replaceMember: Rule<Listed> = {
       kind: 'ReplaceMember',
       target: slot.member.name,
       why,
-      ...present({ memberID: slot.memberID, cause }),
+      ...omitUndefined({ memberID: slot.memberID, cause }),
     };
   },
 };
@@ -103,7 +103,7 @@ export const replacementBlocked: Rule<Listed> = {
     if (s.quorum.status.operation !== undefined) return undefined;
     const [first] = replacements(s);
     if (first === undefined) return undefined;
-    if (first.instead !== undefined) return first.instead;
+    if (first.holdStep !== undefined) return first.holdStep;
     const { slot, why, reason } = first;
     return wait(
       reason,
@@ -144,7 +144,7 @@ export const scale: Rule<Listed> = {
         kind: 'RemoveMember',
         target: leaving.member.name,
         why: `scaling down from ${occupied.length} to ${want} members`,
-        ...present({ memberID: leaving.memberID }),
+        ...omitUndefined({ memberID: leaving.memberID }),
       };
     }
     if (occupied.length < want) {
@@ -161,7 +161,7 @@ export const scale: Rule<Listed> = {
           kind: 'AddMember',
           target: free.member.name,
           why: `the cluster has ${occupied.length} of ${want} desired members`,
-          ...present({ incarnation: nextVolume(s)?.incarnation }),
+          ...omitUndefined({ incarnation: nextVolume(s)?.incarnation }),
         }
       );
     }

@@ -75,7 +75,7 @@ export const recreatePods: Rule<Bootstrapped> = {
         pods: terminated,
       };
     }
-    const places = lost.flatMap((slot): Placement[] => {
+    const placements = lost.flatMap((slot): Placement[] => {
       const { incarnation, pod, volume, memory } = slot;
       if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
         return [];
@@ -83,13 +83,13 @@ export const recreatePods: Rule<Bootstrapped> = {
       const config = (s.observed.membership.known ? nextConfig : coldStartConfig)(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
-    if (places.length === 0) return undefined;
+    if (placements.length === 0) return undefined;
     // A Pod may be missing because the whole cluster is being deleted and the EtcdMembers have no deletion timestamp
     // yet.
     if (!namespaceTerminating.known) {
       return wait('Restarting', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
     if (!etcdCluster.known) return wait('Restarting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
-    return { do: 'BringUp', why: 'its Pod is gone, but its volume is intact', places };
+    return { do: 'BringUp', why: 'its Pod is gone, but its volume is intact', placements };
   },
 };

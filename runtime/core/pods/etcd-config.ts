@@ -4,7 +4,7 @@
  */
 import { configEntry, configuredOptions, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 
 /** The minor versions for which a configuration can be rendered. */
 const ETCD_MINORS = ['3.5', '3.6', '3.7'] as const;
@@ -104,7 +104,7 @@ type Value = string | number | boolean | readonly string[] | { readonly [key: st
 const transportSecurity = (files: EtcdTlsFiles): Value => ({
   'cert-file': files.certFile,
   'key-file': files.keyFile,
-  ...present({ 'trusted-ca-file': files.trustedCAFile }),
+  ...omitUndefined({ 'trusted-ca-file': files.trustedCAFile }),
   'client-cert-auth': files.clientCertAuth,
   ...(files.allowedName === undefined ? {} : { 'allowed-hostname': [files.allowedName] }),
 });

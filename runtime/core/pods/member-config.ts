@@ -15,7 +15,7 @@ import {
   peerURL,
   type Scheme,
 } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { peersName, type Trust } from '../cluster/trust.ts';
 import {
@@ -44,7 +44,7 @@ export const desiredTrust = (s: ClusterState, { member }: Slot): Trust | undefin
   const { client, peer } = member.spec.tls ?? {};
   const trust = {
     ...(client?.mutual === true ? { client: s.trust.client } : {}),
-    ...(peer === undefined ? {} : { peer: s.trust.peer, ...present({ unchecked: skippedPeerChecks(s) }) }),
+    ...(peer === undefined ? {} : { peer: s.trust.peer, ...omitUndefined({ unchecked: skippedPeerChecks(s) }) }),
   };
   return Object.keys(trust).length === 0 ? undefined : trust;
 };
@@ -93,7 +93,7 @@ const baseConfig = (s: ClusterState, slot: Slot, incarnation: string, minor: Etc
       ? {}
       : { clientTls: transport(CLIENT_TLS_MOUNT, tls.client.mutual ? CLIENT_CA_FILE : undefined) }),
     ...(tls?.peer === undefined ? {} : peerTransport(s, slot)),
-    ...present({ options: slot.member.spec.options }),
+    ...omitUndefined({ options: slot.member.spec.options }),
   };
 };
 

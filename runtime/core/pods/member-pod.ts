@@ -15,7 +15,7 @@ import {
   PEER_CA_FILE,
   PEER_TLS_VOLUME,
 } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { canonicalQuantity } from '../../../api/quantity.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { metadataRecord } from './template-metadata.ts';
@@ -71,7 +71,7 @@ export const memberPod = (of: Incarnation): Pod => {
         [ANNOTATIONS.config]: of.config,
         ...(of.trust?.client === undefined ? {} : { [ANNOTATIONS.clientCA]: of.trust.client }),
         ...(of.trust?.peer === undefined ? {} : { [ANNOTATIONS.peerCA]: of.trust.peer }),
-        ...present({ [ANNOTATIONS.unchecked]: of.trust?.unchecked }),
+        ...omitUndefined({ [ANNOTATIONS.unchecked]: of.trust?.unchecked }),
         [ANNOTATIONS.template]: of.templateHash,
         [ANNOTATIONS.restart]: of.restartHash,
         [ANNOTATIONS.metadata]: metadataRecord(metadata),
@@ -158,7 +158,7 @@ export const memberVolume = (of: VolumeInput): PersistentVolumeClaim | undefined
         ...metadata.annotations,
         [ANNOTATIONS.metadata]: metadataRecord(metadata),
         [ANNOTATIONS.namespace]: of.namespace,
-        ...present({ [ANNOTATIONS.volume]: volumeRecord(of.spec) }),
+        ...omitUndefined({ [ANNOTATIONS.volume]: volumeRecord(of.spec) }),
         ...(of.clusterUID === undefined ? {} : { [ANNOTATIONS.clusterUID]: of.clusterUID }),
       },
     },

@@ -4,7 +4,7 @@
  */
 
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
 import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
@@ -31,7 +31,7 @@ const podName = (slot: Slot, incarnation: string): string => incarnationName(slo
  * Pod and volume may exist or have existed.
  */
 export const wasBegun = (slot: Slot, incarnation: string): boolean =>
-  slot.member.claimedPod === podName(slot, incarnation);
+  slot.member.recordedPod === podName(slot, incarnation);
 
 /** The reasons for which data is rejected until the user intervenes. */
 export const REFUSALS: readonly Reason[] = ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'];
@@ -232,8 +232,8 @@ export const placement = (
   member: named(slot.member),
   incarnation,
   config: config.text,
-  ...present({ trust: config.trust }),
+  ...omitUndefined({ trust: config.trust }),
   initialState: config.initialState,
   createVolume,
-  ...present({ fill }),
+  ...omitUndefined({ fill }),
 });

@@ -8,7 +8,7 @@ import {
   PLACEHOLDER_ROLE,
   withNameSuffix,
 } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { memberVolume, type VolumeInput } from './member-pod.ts';
 
 /** The values of the `made-early` annotation before and after the volume is assigned to a member. */
@@ -44,7 +44,7 @@ export const placeholderPod = (of: VolumeInput): Pod => {
         [LABELS.incarnation]: of.token,
         [LABELS.role]: PLACEHOLDER_ROLE,
       },
-      ...present({ annotations: metadata.annotations }),
+      ...omitUndefined({ annotations: metadata.annotations }),
     },
     spec: {
       ...constraints,
@@ -53,7 +53,7 @@ export const placeholderPod = (of: VolumeInput): Pod => {
       containers: containers.map(({ name, image, imagePullPolicy, resources, securityContext }) => ({
         name,
         command: ['/usr/local/bin/etcd', '--version'],
-        ...present({ image, imagePullPolicy, resources, securityContext }),
+        ...omitUndefined({ image, imagePullPolicy, resources, securityContext }),
       })),
       volumes: [{ name: DATA_VOLUME, persistentVolumeClaim: { claimName } }],
     },

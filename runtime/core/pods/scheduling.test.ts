@@ -22,7 +22,7 @@ const term = (key: string, operator: string, ...values: string[]) => ({
 
 describe('a Pod with a local volume', () => {
   const conflict = (spec: Partial<PodSpec>, taints?: Parameters<typeof node>[2]) =>
-    placementConflict(pod(spec), { nodes: [node('n1', { [ZONE]: 'a', cores: '8' }, taints)], isArea: false });
+    placementConflict(pod(spec), { nodes: [node('n1', { [ZONE]: 'a', cores: '8' }, taints)], isZonal: false });
 
   it('fits if any one term of its node affinity matches', () => {
     for (const fitting of [
@@ -58,7 +58,7 @@ describe('a Pod with a local volume', () => {
 
 describe('a Pod with a zonal volume', () => {
   const conflict = (spec: Partial<PodSpec>, nodes = [node('n1', { [ZONE]: 'a' })]) =>
-    placementConflict(pod(spec), { nodes, isArea: true });
+    placementConflict(pod(spec), { nodes, isZonal: true });
 
   it('conflicts with another zone', () => assert.match(conflict(requiring(term(ZONE, 'In', 'b'))) ?? '', /in a zone/));
 

@@ -2,7 +2,7 @@
 import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
 
 /** Whether a node label names a zone or region, in which an autoscaler may add nodes at any time. */
@@ -12,7 +12,7 @@ export const isTopologyKey = (key: string): boolean => /zone|region/i.test(key);
 export type VolumeNodes = {
   readonly nodes: readonly Node[];
   /** The affinity selects by zone or region only. */
-  readonly isArea: boolean;
+  readonly isZonal: boolean;
 };
 
 const isTolerated = ({ tolerations = [] }: PodSpec, taint: Taint): boolean =>
@@ -44,10 +44,10 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
  * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an
  * autoscaler may add a node with other labels and taints, so only the zone and region are considered.
  */
-export const placementConflict = (pod: PodSpec, { nodes, isArea }: VolumeNodes): string | undefined => {
+export const placementConflict = (pod: PodSpec, { nodes, isZonal }: VolumeNodes): string | undefined => {
   const [first, second] = nodes;
   if (first === undefined) return undefined;
-  if (isArea || second !== undefined) {
+  if (isZonal || second !== undefined) {
     const fields = nodes.map((node) => excludingField(pod, node, isTopologyKey));
     return fields.includes(undefined) ? undefined : `is in a zone that the ${fields[0]} of the Pod excludes`;
   }
@@ -72,7 +72,7 @@ export const seedAffinity = ({ metadata, spec }: EtcdMemberTemplate): Affinity |
     const kept = terms.filter(({ labelSelector = {} }) => !matchesSelector(memberLabels, labelSelector));
     return kept.length === 0 ? undefined : { requiredDuringSchedulingIgnoredDuringExecution: kept };
   };
-  const affinity = present({
+  const affinity = omitUndefined({
     nodeAffinity,
     podAffinity: aboutOthers(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     podAntiAffinity: aboutOthers(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../../api/restart-part.ts';
 import { metadataPatch, metadataRecord } from './template-metadata.ts';
 
@@ -41,7 +41,7 @@ describe('the restart hash', () => {
       clusterName: 'demo',
       version: '3.6.16',
       storage: { medium: '', retention: 'Delete' },
-      ...present({ options: more.options }),
+      ...omitUndefined({ options: more.options }),
       template: {
         metadata: { labels: more.labels ?? {} },
         spec: { containers: [{ name: 'etcd', resources: { limits: { memory: more.memory ?? '1Gi' } } }] },

@@ -1,7 +1,7 @@
 /** Validates the user's confirmation (`spec.recovery`) to recover a cluster that has lost quorum. */
 
 import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors } from '../../../api/upgrade-path.ts';
 import { mayOldMembersRun } from '../cluster/old-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
@@ -131,7 +131,7 @@ const evaluateSnapshotChoice = (s: ClusterState, { snapshot: name, source }: Etc
       uri,
       name: named.name,
       revision,
-      ...present({ takenAt, sha256 }),
+      ...omitUndefined({ takenAt, sha256 }),
     },
   };
 };
@@ -145,7 +145,7 @@ export const toRecordedConfirmation = ({
   source,
   clusterID,
 }: EtcdQuorumRecovery): RecordedConfirmation => ({
-  ...present({ survivor, snapshot, uri: source === undefined ? undefined : locationNameFromFields(source) }),
+  ...omitUndefined({ survivor, snapshot, uri: source === undefined ? undefined : locationNameFromFields(source) }),
   clusterID,
 });
 

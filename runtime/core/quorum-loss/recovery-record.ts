@@ -8,7 +8,7 @@ import type {
   EtcdQuorumOperationRecovery,
   EtcdQuorumRecovered,
 } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { toStoreFields } from '../store/stores.ts';
 import type { LastKnownRevision } from './survivors.ts';
@@ -41,7 +41,7 @@ const lossRecord = (
   message: `${at}: recovered from ${describeSource(from)} at revision ${of.revision}; ${describeDataLoss(of)}`,
   fromRevision: String(of.revision + 1n),
   ...(of.last === undefined || of.last.revision <= of.revision ? {} : { toRevision: String(of.last.revision) }),
-  ...present({ since: of.takenAt, until }),
+  ...omitUndefined({ since: of.takenAt, until }),
 });
 
 export const buildRecoveryOperation = (step: StepOf<'BeginRecovery'>): EtcdQuorumOperationRecovery => {
@@ -50,13 +50,13 @@ export const buildRecoveryOperation = (step: StepOf<'BeginRecovery'>): EtcdQuoru
     source,
     clusterID,
     revision: String(revision),
-    ...present({ replaces }),
+    ...omitUndefined({ replaces }),
     ...(lastRevision === undefined ? {} : { lastRevision: String(lastRevision) }),
     ...(stored === undefined
       ? {}
       : {
           location: toStoreFields(stored.location),
-          ...present({ etcdSnapshot: stored.name, takenAt: stored.takenAt, snapshot: stored.sha256 }),
+          ...omitUndefined({ etcdSnapshot: stored.name, takenAt: stored.takenAt, snapshot: stored.sha256 }),
         }),
   };
 };
@@ -78,7 +78,8 @@ export const recoveryRecord = (
     lastRevision,
   } = recovery;
   const at = new Date(now).toISOString();
-  const from: Recovered = location === undefined ? { survivor: target } : { ...present({ etcdSnapshot }), uri: source };
+  const from: Recovered =
+    location === undefined ? { survivor: target } : { ...omitUndefined({ etcdSnapshot }), uri: source };
   const last = lastRevision === undefined ? undefined : { revision: BigInt(lastRevision) };
   return {
     id,
@@ -88,7 +89,7 @@ export const recoveryRecord = (
     clusterID: step.clusterID,
     revisionBefore: revision,
     revisionAfter: String(step.revision),
-    ...present({ snapshot }),
+    ...omitUndefined({ snapshot }),
     lost: lossRecord(from, { at, until: lostAt, revision: BigInt(revision), takenAt, last }),
   };
 };

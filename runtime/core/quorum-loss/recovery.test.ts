@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known } from '../cluster/fact.ts';
 import type { Observed, ObservedPod } from '../cluster/observed.ts';
@@ -63,7 +63,7 @@ const setup = (notation: string, { recovery, status, pod, ...rest }: Change = {}
     })),
     quorum: {
       ...observed.quorum,
-      spec: { ...observed.quorum.spec, ...present({ recovery }) },
+      spec: { ...observed.quorum.spec, ...omitUndefined({ recovery }) },
       status: { ...observed.quorum.status, loss: { since }, ...status },
     },
   } satisfies Observed);

@@ -319,5 +319,5 @@ export const deleteLostVolumes: Rule<Listed> = {
       ? { do: 'RetireLost', volumes }
       : undefined;
   },
-  canWait: () => true,
+  deferOnFailure: () => true,
 };

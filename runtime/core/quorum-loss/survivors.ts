@@ -1,5 +1,5 @@
 /** Determines what remains after quorum loss: responding members, stored snapshots, and the last known revision. */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
@@ -84,7 +84,7 @@ export const lastKnownRevision = (s: ClusterState): LastKnownRevision | undefine
   const candidates: readonly LastKnownRevision[] = [
     ...recorded.map(({ lastRevision = '0', lastSeenAt }) => ({
       revision: BigInt(lastRevision),
-      ...present({ at: lastSeenAt }),
+      ...omitUndefined({ at: lastSeenAt }),
     })),
     ...(s.observed.lastSeen === undefined || s.observed.lastSeen.clusterID !== s.clusterID
       ? []

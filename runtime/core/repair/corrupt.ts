@@ -20,24 +20,24 @@ export const hasCorruptAlarm = (s: ClusterState): boolean => activeAlarms(s).som
 /** Voters whose data differs from the majority's, according to their hash or their initial corruption check. */
 export const divergedVoters = (s: ClusterState): readonly Replacement[] => {
   const alarmed = hasCorruptAlarm(s);
-  const refusing = s.occupied.filter(failsCorruptionCheck);
-  if (!alarmed && refusing.length === 0) return [];
-  const agreement = compareHashes(s);
-  if (agreement === undefined || agreement.majority.length < majority(agreement.voters)) return [];
-  return [...(alarmed ? agreement.differing : []), ...refusing].flatMap((slot) => {
+  const failingCheck = s.occupied.filter(failsCorruptionCheck);
+  if (!alarmed && failingCheck.length === 0) return [];
+  const hashes = compareHashes(s);
+  if (hashes === undefined || hashes.majority.length < majority(hashes.voters)) return [];
+  return [...(alarmed ? hashes.differing : []), ...failingCheck].flatMap((slot) => {
     const { entry, member } = slot;
     if (!entry.known || entry.value === undefined || entry.value.isLearner || member.deleting) return [];
-    const others = agreement.majority.map((one) => one.member.name).join(', ');
+    const others = hashes.majority.map((one) => one.member.name).join(', ');
     const why = `its data differs from that of ${others}, which agree`;
-    const instead = holdRepair(s, slot, 'DataDiffers', why);
+    const holdStep = holdRepair(s, slot, 'DataDiffers', why);
     return [
       {
         slot,
         why,
         reason: 'ReplacementHeld',
         cause: 'DataDiffers',
-        safe: hasQuorumWithout(s, entry.value.id) && instead === undefined,
-        instead,
+        safe: hasQuorumWithout(s, entry.value.id) && holdStep === undefined,
+        holdStep,
       },
     ];
   });
@@ -62,20 +62,21 @@ export const clearCorruptAlarm: Rule<Listed> = {
         details: { noMajority: true },
       };
     }
-    const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;
-    const instead = holdRepair(
+    const alarmedSlot =
+      s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;
+    const holdStep = holdRepair(
       s,
-      blamed,
+      alarmedSlot,
       'CorruptAlarm',
       `all voters agree (${hashes}) and the alarm was raised again`,
     );
-    if (instead !== undefined) return instead;
+    if (holdStep !== undefined) return holdStep;
     return {
       do: 'Disarm',
       alarms,
       reason: 'CorruptAlarm',
       why: `all ${agreement.voters} voters agree: ${hashes}`,
-      repair: { member: blamed.member.name, cause: 'CorruptAlarm' },
+      repair: { member: alarmedSlot.member.name, cause: 'CorruptAlarm' },
     };
   },
 };

@@ -67,7 +67,7 @@ export const damagedVoters = (s: ClusterState): readonly Replacement[] =>
     const damage = damageOf(slot);
     if (damage === undefined) return [];
     const { reason, what: why } = damage;
-    const instead = holdRepair(s, slot, reason, why);
+    const holdStep = holdRepair(s, slot, reason, why);
     const safe = hasQuorumWithout(s, slot.entry.known ? slot.entry.value?.id : undefined);
-    return [{ slot, why, reason: 'ReplacementHeld', cause: reason, safe: safe && instead === undefined, instead }];
+    return [{ slot, why, reason: 'ReplacementHeld', cause: reason, safe: safe && holdStep === undefined, holdStep }];
   });

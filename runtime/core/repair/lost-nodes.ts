@@ -176,8 +176,8 @@ export const votersOnLostNodes = (s: ClusterState): readonly Replacement[] =>
     // A confirmed loss needs no limit. Otherwise the repair budget applies, or an unstable network would cause endless
     // replacements.
     if (proven) return [{ slot, why, reason: 'NodeLost', safe }];
-    const instead = holdRepair(s, slot, 'NodeLost', why);
-    return [{ slot, why, reason: 'NodeLost', cause: 'NodeLost', safe: safe && instead === undefined, instead }];
+    const holdStep = holdRepair(s, slot, 'NodeLost', why);
+    return [{ slot, why, reason: 'NodeLost', cause: 'NodeLost', safe: safe && holdStep === undefined, holdStep }];
   });
 
 /**

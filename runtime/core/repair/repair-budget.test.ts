@@ -85,7 +85,7 @@ describe('the repair budget', () => {
       message:
         'demo-0 was repaired once for DataCorrupt and is still not healthy (its database is damaged); the next repair begins at 2026-01-01T00:00:40.000Z',
       recheckMs: 40_000,
-      details: { members: ['demo-0'] },
+      details: { members: ['demo-0'], repairCause: 'DataCorrupt' },
     });
   });
 });

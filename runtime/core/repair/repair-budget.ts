@@ -71,14 +71,14 @@ export const holdRepair = (s: ClusterState, slot: Slot, cause: Reason, why: stri
         'RepairDelayed',
         `${name} was repaired ${verdict.count === 1 ? 'once' : `${verdict.count} times`} for ${cause} and is still not healthy (${why}); the next repair begins at ${new Date(verdict.at).toISOString()}`,
         Math.max(verdict.at - s.observed.now, 1),
-        { members: [name] },
+        { members: [name], repairCause: cause },
       );
     case 'not':
       return {
         do: 'AskHuman',
         reason: 'RepairExhausted',
         message: `${name} was repaired ${verdict.count} times for ${cause} and is still not healthy (${why}). Fix the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
-        details: { members: [name] },
+        details: { members: [name], repairCause: cause },
       };
     default:
       return verdict satisfies never;

@@ -2,7 +2,7 @@
  * Reports whether a cluster's certificates are usable, when the first one expires, and the progress of a CA rotation.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { currentCaRotation, describeCaRotation, findCertificateBlocker } from '../certificates/ca-change.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
@@ -39,7 +39,7 @@ export const certificateStatus = (
   const clientCA = trustBundle(certificates.flatMap((one) => (one.role === 'server' ? trustedCAs(one) : [])));
   const change = currentCaRotation(s);
   const since = s.quorum?.status.caChange?.since ?? new Date(s.observed.now).toISOString();
-  return present({
+  return omitUndefined({
     caChange: change === undefined ? undefined : { phase: change.phase, certificates: change.certificates, since },
     certificatesExpireAt: first === undefined ? undefined : new Date(first.notAfter).toISOString(),
     clientCA: clientCA === '' ? undefined : clientCA,

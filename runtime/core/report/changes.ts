@@ -7,7 +7,7 @@
  */
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
@@ -84,7 +84,7 @@ const restartChange = (
     since:
       kind === 'Pause' || unreadyAt === undefined ? s.observed.now : Math.min(s.observed.now, Date.parse(unreadyAt)),
     targets: slots.map(({ member, incarnation }) => ({ member: member.name, incarnation })),
-    ...present({ versions }),
+    ...omitUndefined({ versions }),
   };
 };
 
@@ -109,7 +109,7 @@ export const changeStartedBy = ({ clusterState: s, step }: Decision): Change | u
       return restartChange(s, slots, kind, false);
     }
     case 'BringUp': {
-      const slots = s.occupied.filter(({ member }) => step.places.some((place) => place.member.uid === member.uid));
+      const slots = s.occupied.filter(({ member }) => step.placements.some((place) => place.member.uid === member.uid));
       return restartChange(s, slots, s.quorum?.status.phase === 'Paused' ? 'Resume' : 'Restart', false);
     }
     case 'DefragmentAsked': {

@@ -1,6 +1,6 @@
 /** Records a quorum loss: when it started, and which members and snapshots still have data. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Topic } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { isSameConfirmation, toRecordedConfirmation } from '../quorum-loss/confirmation.ts';
@@ -42,7 +42,7 @@ export const buildLossStatus = (
   const last = lastKnownRevision(s);
   const loss = {
     since: status?.loss?.since ?? new Date(s.observed.now).toISOString(),
-    ...present({
+    ...omitUndefined({
       lastRevision: last === undefined ? undefined : String(last.revision),
       lastSeenAt: last?.at,
       priorConsent: prior === undefined || !isSameConfirmation(prior, consent) ? undefined : prior,
@@ -53,7 +53,7 @@ export const buildLossStatus = (
     .map(({ name, revision, takenAt, uri }) => ({
       name,
       revision: String(revision),
-      ...present({ takenAt }),
+      ...omitUndefined({ takenAt }),
       uri,
     }));
   const survivors = isUntouched
@@ -70,6 +70,6 @@ export const buildLossStatus = (
     loss,
     ...(survivors === undefined || survivors.length === 0 ? {} : { survivors }),
     ...(snapshots.length === 0 ? {} : { snapshots }),
-    ...present({ furthest }),
+    ...omitUndefined({ furthest }),
   };
 };

@@ -6,7 +6,7 @@ import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import {
   activeAlarms,
@@ -169,7 +169,7 @@ const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): 
   if (loss === undefined) return undefined;
   const message = isRestoring ? loss.why : loss.message;
   return report(phase, 'NodeLost', message, true, {
-    ...present({ node: loss.node }),
+    ...omitUndefined({ node: loss.node }),
     etcdReachable: loss.etcdReachable === true,
     ...withoutReplacement(message, loss.at === undefined || loss.confirmed ? message : loss.why),
   });
@@ -339,7 +339,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (isPaused(s) && s.clusterID !== undefined) {
     return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
   }
-  const hasStarted = member.claimedPod === incarnationName(member.name, incarnation);
+  const hasStarted = member.recordedPod === incarnationName(member.name, incarnation);
   if (slot.serving && !memory && (volume === undefined || volume.deleting)) {
     return report(
       'Voter',
@@ -432,14 +432,14 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const clusterID = s.clusterID !== undefined && slot.identity.is === 'proven' ? s.clusterID : before.clusterID;
   const next: EtcdMemberStatus = {
     phase: reported.phase,
-    ...present({ incarnation }),
+    ...omitUndefined({ incarnation }),
     ...(memberID === undefined || incarnation === undefined ? {} : { memberID }),
-    ...present({ clusterID, clusterUID, podName: name }),
+    ...omitUndefined({ clusterID, clusterUID, podName: name }),
     ...(pod === undefined ? {} : { podUID: pod.uid }),
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
-    ...present({ readyDetails: reported.details }),
+    ...omitUndefined({ readyDetails: reported.details }),
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },

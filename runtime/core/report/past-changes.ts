@@ -1,6 +1,6 @@
 /** Keeps a history of recent operations in the EtcdQuorum, because Kubernetes deletes Events after an hour. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { Decision } from '../plan.ts';
 import { recordedChange, recordedOutcome } from './changes.ts';
@@ -28,7 +28,7 @@ export const withPastChange = (
   const ended = {
     ...{ id, kind, since, at: new Date(observed.now).toISOString() },
     outcome: recordedOutcome(change, decision, after),
-    ...present({ target, why: why === undefined ? undefined : truncateMessage(why, MAX_REASON_LENGTH), traceID }),
+    ...omitUndefined({ target, why: why === undefined ? undefined : truncateMessage(why, MAX_REASON_LENGTH), traceID }),
   };
   return { ...after, pastChanges: [...pastChanges, ended].slice(-MAX_PAST_CHANGES) };
 };

@@ -1,7 +1,7 @@
 /** Builds the conditions of an EtcdQuorum, with one function per condition type. */
 
 import type { ProjectedConditionType } from '../../../api/conditions.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
@@ -12,7 +12,7 @@ import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
-import { type Cause, DATA_ELSEWHERE_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
+import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
 
 type State = StatusInput & Progress;
@@ -21,7 +21,7 @@ type State = StatusInput & Progress;
 const RESTORE_GRACE_MS = 10_000;
 
 const available = (state: State): ConditionValue => {
-  const { s, decision, phase, replicas, serving, voters, isReconciled, membershipChange, waiting } = state;
+  const { s, decision, phase, replicas, serving, voters, isReconciled, membershipChange, notReadyCause } = state;
   const { step, about } = decision;
   if (phase === 'Paused')
     return { status: 'False', reason: 'Paused', message: 'replicas is 0: identity and volumes are kept' };
@@ -32,7 +32,7 @@ const available = (state: State): ConditionValue => {
       status: 'False',
       reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
       message: 'message' in step ? step.message : fallback,
-      ...present({ details: 'message' in step ? step.details : undefined }),
+      ...omitUndefined({ details: 'message' in step ? step.details : undefined }),
     };
   }
   const expired = expiredInUse(s.observed.certificates, s.observed.now);
@@ -72,8 +72,8 @@ const available = (state: State): ConditionValue => {
   }
   // Another operator's members may be serving clients, which this operator does not check.
   return {
-    ...waiting,
-    status: DATA_ELSEWHERE_REASONS.has(waiting.reason) && isServedByOthers(s) ? 'Unknown' : 'False',
+    ...notReadyCause,
+    status: EXTERNAL_DATA_REASONS.has(notReadyCause.reason) && isServedByOthers(s) ? 'Unknown' : 'False',
   };
 };
 
@@ -90,17 +90,17 @@ const isPastDeadline = ({ s: { quorum, observed } }: StatusInput): boolean => {
  * after the deadline, because otherwise every step would cost a status write. Starting members and an unreadable member
  * list are covered by other messages.
  */
-const describeCurrentWait = ({ decision: { about, step }, waiting }: State): string =>
+const describeCurrentWait = ({ decision: { about, step }, notReadyCause }: State): string =>
   step.do !== 'Wait' ||
   about === 'MemberList' ||
   about === 'StartingMembers' ||
   REFUSALS.includes(step.reason) ||
-  waiting.message.includes(step.message)
+  notReadyCause.message.includes(step.message)
     ? ''
     : `; now: ${step.message}`;
 
 const progressing = (state: State): ConditionValue => {
-  const { s, decision, phase, isReconciled, waiting } = state;
+  const { s, decision, phase, isReconciled, notReadyCause } = state;
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
   // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
   if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
@@ -112,8 +112,8 @@ const progressing = (state: State): ConditionValue => {
     const reason = phase === 'Paused' ? 'Paused' : 'Settled';
     return { status: 'False', reason, message: 'the cluster matches the spec' };
   }
-  if (!isPastDeadline(state)) return { ...waiting, status: 'True' };
-  const message = `the change has exceeded progressDeadlineSeconds: ${waiting.message}${describeCurrentWait(state)}`;
+  if (!isPastDeadline(state)) return { ...notReadyCause, status: 'True' };
+  const message = `the change has exceeded progressDeadlineSeconds: ${notReadyCause.message}${describeCurrentWait(state)}`;
   return { status: 'False', reason: 'DeadlineExceeded', message };
 };
 
@@ -146,11 +146,11 @@ const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefin
 };
 
 const degraded = (state: State): ConditionValue => {
-  const { error, phase, problems, waiting } = state;
+  const { error, phase, problems, notReadyCause } = state;
   const [problem] = problems;
   if (problem !== undefined) return { ...summarizeProblems(problems, problem.report.reason), status: 'True' };
   if (error !== undefined) return { ...error, status: 'True' };
-  if (phase === 'QuorumLost' || phase === 'Degraded') return { ...waiting, status: 'True' };
+  if (phase === 'QuorumLost' || phase === 'Degraded') return { ...notReadyCause, status: 'True' };
   const risk = failingRestore(state) ?? clusterLevelRisk(state);
   if (risk !== undefined) return { ...risk, status: 'True' };
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member reports a problem' };
@@ -171,11 +171,11 @@ const stalled = ({ s, decision: { about, step }, phase, problems, membershipChan
   return { status: 'False', reason: 'Settled', message: 'no manual action is needed' };
 };
 
-const ready = ({ phase, replicas, serving, isReconciled, waiting }: State): ConditionValue => {
+const ready = ({ phase, replicas, serving, isReconciled, notReadyCause }: State): ConditionValue => {
   if (isReconciled)
     return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members are serving` };
   if (phase === 'Paused') return { status: 'False', reason: 'Paused', message: 'replicas is 0' };
-  return { ...waiting, status: 'False' };
+  return { ...notReadyCause, status: 'False' };
 };
 
 const synced = ({ s, decision: { about, step }, error }: State): ConditionValue => {

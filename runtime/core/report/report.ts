@@ -7,7 +7,7 @@
 import type { ConditionType } from '../../../api/conditions.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
@@ -58,14 +58,14 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
   const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
   const values: Partial<Record<ConditionType<'EtcdQuorum'>, ConditionValue>> = {
     ...quorumConditions(input),
-    ...present({ CertificatesValid: certificatesCondition(s), SecurityEnforced: securityCondition(s) }),
+    ...omitUndefined({ CertificatesValid: certificatesCondition(s), SecurityEnforced: securityCondition(s) }),
   };
   return {
-    ...present({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),
+    ...omitUndefined({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),
     phase,
     members: `${serving}/${replicas}`,
     readyMembers: serving,
-    ...present({
+    ...omitUndefined({
       version: runningVersions(s) ?? before.version,
       downgradableTo: preparedMinor(s, quorum),
       leader: phase === 'Paused' ? undefined : leader,
@@ -82,7 +82,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     }),
     // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
     ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
-    ...present({ recovered: before.recovered, repairs: before.repairs }),
+    ...omitUndefined({ recovered: before.recovered, repairs: before.repairs }),
     decision: {
       at: new Date(s.observed.now).toISOString(),
       rule,
@@ -90,7 +90,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       next: truncateMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
     },
     ...certificateStatus(s),
-    ...present({ authEnabled: before.authEnabled }),
+    ...omitUndefined({ authEnabled: before.authEnabled }),
     observedGeneration: generation,
     conditions: buildConditions(before.conditions, s.observed.now, generation, values),
     conditionDetails: Object.entries(values).flatMap(([type, { details }]) =>

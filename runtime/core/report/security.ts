@@ -9,7 +9,7 @@ import type { Cause } from './status-input.ts';
  * Why clients can connect without the password in the Secret. Undefined if they cannot, or if authentication is
  * disabled.
  */
-export const authGap = ({ quorum, observed: { auth } }: ClusterState): Cause | undefined => {
+export const authNotEnforced = ({ quorum, observed: { auth } }: ClusterState): Cause | undefined => {
   const { enabled, rootCredentialsSecretName: secret } = quorum?.spec.auth ?? {};
   if (enabled !== true || quorum?.spec.replicas === 0) return undefined;
   const reason = 'AuthNotEnforced';
@@ -46,7 +46,7 @@ const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
 export const securityCondition = (s: ClusterState): ConditionValue | undefined => {
   const { tls, auth } = s.quorum?.spec ?? {};
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
-  const gap = tlsGap(s) ?? authGap(s);
+  const gap = tlsGap(s) ?? authNotEnforced(s);
   return gap === undefined
     ? { status: 'True', reason: 'Settled', message: 'all members enforce the security settings in the spec' }
     : { status: 'False', ...gap };

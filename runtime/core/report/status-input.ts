@@ -28,7 +28,7 @@ export type StatusInput = {
 };
 
 /** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
-export const DATA_ELSEWHERE_REASONS = new Set<string>([
+export const EXTERNAL_DATA_REASONS = new Set<string>([
   'ForeignMembers',
   'EtcdMemberMissing',
   'TakeoverBlocked',
@@ -57,7 +57,7 @@ const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<Statu
   const { step, about } = decision;
   const { operation, bootstrap, phase } = s.quorum?.status ?? {};
   // The controller has created nothing for this cluster yet, although another operator may be serving its data.
-  if ('reason' in step && DATA_ELSEWHERE_REASONS.has(step.reason)) return 'Pending';
+  if ('reason' in step && EXTERNAL_DATA_REASONS.has(step.reason)) return 'Pending';
   if (s.clusterID === undefined) {
     if (step.do === 'AskHuman') return 'Failed';
     if (bootstrap !== undefined || (about === 'RestoreAtStart' && operation !== undefined)) return 'Bootstrapping';

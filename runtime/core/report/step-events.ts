@@ -8,8 +8,8 @@ import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 
 /**
- * Steps that discard data or replace a cluster with the user's confirmation. They tend to follow a long incident, when
- * the cluster's Events are already being rate-limited, so their Events bypass the limit.
+ * Steps that start, finish or abandon a recovery, restore or deletion. They tend to follow a long incident, when the
+ * cluster's Events are already being rate-limited, so their Events bypass the limit.
  */
 export const ESSENTIAL_STEPS: ReadonlySet<Step['do']> = new Set([
   'BeginRecovery',
@@ -261,11 +261,10 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         message: 'setting the root password to the one in the Secret',
       };
     case 'UseCertificate': {
-      const { what, from, authority: ca } = step;
+      const { what, from, caSubject: ca } = step;
       // A plain renewal needs no action and may happen as often as every minute, so it has no Event.
-      if (ca === undefined) return undefined;
+      if (ca === undefined || what === 'begin') return undefined;
       const messages = {
-        begin: '',
         widen: `Secret ${from}: members now also trust ${ca}`,
         'pass on': `Secret ${from}: all members trust ${ca}, so they now receive the certificate that it issued`,
         narrow: `Secret ${from}: all members present the new certificate, so they no longer need to trust ${ca}`,
@@ -288,7 +287,8 @@ export const eventDetails = (step: Step): EventDetails => {
     ...('pods' in step ? step.pods.map(({ name }) => name) : []),
     ...(step.do === 'StopWrongData' ? [step.pod.name] : []),
     ...(step.do === 'MoveLeader' ? [step.from, step.to] : []),
-    ...('target' in step ? [step.target] : []),
+    // The target of a downgrade is a version.
+    ...('target' in step && step.do !== 'Downgrade' ? [step.target] : []),
   ];
   if (step.do !== 'BeginOperation' && step.do !== 'EndOperation') return { subjects };
   return {

@@ -10,8 +10,8 @@ import { isOutdated } from '../pods/outdated.ts';
 import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { waitsAfterDrain } from './planned.ts';
-import { authGap } from './security.ts';
-import { type Cause, DATA_ELSEWHERE_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
+import { authNotEnforced } from './security.ts';
+import { type Cause, EXTERNAL_DATA_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
 
 /** Reasons for unreachable members. During quorum loss they only restate the loss itself. */
 const UNREACHABLE_REASONS = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
@@ -145,7 +145,7 @@ const hasNoAlarm = (s: ClusterState): boolean =>
 
 /** Why a new client cannot connect with the security settings in the spec, even if all members serve. */
 const accessProblem = (s: ClusterState): Cause | undefined =>
-  expiredInUse(s.observed.certificates, s.observed.now) ?? handshakeFailure(s) ?? authGap(s);
+  expiredInUse(s.observed.certificates, s.observed.now) ?? handshakeFailure(s) ?? authNotEnforced(s);
 
 /**
  * Why the cluster does not match the spec. Causes are checked in order of importance, and only the first is reported.
@@ -156,10 +156,10 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
   const [problem] = problems;
   if (step.do === 'AskHuman') return step;
   if (error !== undefined) return error;
-  const replacing = restoreProgress(input);
-  if (replacing !== undefined) return replacing;
+  const restore = restoreProgress(input);
+  if (restore !== undefined) return restore;
   const wait = step.do === 'Wait' ? step : undefined;
-  if (wait !== undefined && DATA_ELSEWHERE_REASONS.has(wait.reason)) return wait;
+  if (wait !== undefined && EXTERNAL_DATA_REASONS.has(wait.reason)) return wait;
   // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
   const canRecover = about === 'Recovery' || recoveryAdvice(s) !== undefined;
   if (wait !== undefined && phase === 'QuorumLost' && canRecover) return wait;
@@ -196,7 +196,7 @@ export type Progress = {
   /** The membership change that is in progress or comes next. */
   readonly membershipChange: Cause | undefined;
   /** Why the cluster does not match the spec. */
-  readonly waiting: Cause;
+  readonly notReadyCause: Cause;
 };
 
 export const evaluateProgress = (input: StatusInput): Progress => {
@@ -212,5 +212,5 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;
   const membershipChange = membershipChangeProgress(input);
-  return { isReconciled, membershipChange, waiting: findNotReadyCause(input, isReconciled, membershipChange) };
+  return { isReconciled, membershipChange, notReadyCause: findNotReadyCause(input, isReconciled, membershipChange) };
 };

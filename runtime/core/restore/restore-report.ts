@@ -6,7 +6,7 @@
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
@@ -150,7 +150,7 @@ const restoreState = (observed: RestoreObserved): RestoreState => {
   if (blocker === undefined) {
     return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore will start in a few seconds' };
   }
-  const { reason, why, never } = blocker;
+  const { reason, why, permanent: never } = blocker;
   return never
     ? { phase: 'Failed', reason, message: `${why}; the cluster is untouched` }
     : { phase: 'Pending', reason, message: why };
@@ -170,22 +170,22 @@ const recordedFields = (observed: RestoreObserved): Partial<EtcdRestoreStatus> =
   return {
     uri: of.uri,
     startTime: of.since,
-    ...present({ verified: of.verified }),
+    ...omitUndefined({ verified: of.verified }),
     ...(of.revisionBefore === undefined || past?.outcome === 'Failed'
       ? {}
       : {
           before: {
             ...before,
-            ...present({ clusterID: replaced }),
+            ...omitUndefined({ clusterID: replaced }),
             revision: of.revisionBefore,
             ...(past?.outcome === 'Complete' ? { volumes: [...observed.volumes] } : {}),
           },
         }),
-    ...present({ stoppedAt: of.stoppedAt }),
+    ...omitUndefined({ stoppedAt: of.stoppedAt }),
     ...(past?.clusterID === undefined || past.revisionAfter === undefined
       ? {}
       : { after: { clusterID: past.clusterID, revision: past.revisionAfter }, servedAt: past.at }),
-    ...present({ lost }),
+    ...omitUndefined({ lost }),
   };
 };
 

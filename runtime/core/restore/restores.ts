@@ -43,11 +43,11 @@ export type Blocker = {
   readonly reason: Reason;
   readonly why: string;
   /** True if this restore can never start. */
-  readonly never: boolean;
+  readonly permanent: boolean;
 };
 
-const waits = (reason: Reason, why: string): Blocker => ({ reason, why, never: false });
-const refused = (why: string): Blocker => ({ reason: 'RestoreRefused', why, never: true });
+const waits = (reason: Reason, why: string): Blocker => ({ reason, why, permanent: false });
+const refused = (why: string): Blocker => ({ reason: 'RestoreRefused', why, permanent: true });
 
 /** Why a restore cannot start, or undefined if it can. */
 export const findRestoreBlocker = (
@@ -77,7 +77,7 @@ export const findRestoreBlocker = (
   }
   if (restore.source.is === 'unknown') {
     const { reason, why, never } = restore.source;
-    return { reason, why, never };
+    return { reason, why, permanent: never };
   }
   if (agentImage === undefined) return waits(agentImageUnknown.reason, agentImageUnknown.message);
   if (restoring !== undefined && restoring.restoreUID !== restore.uid) {

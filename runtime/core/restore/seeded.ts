@@ -1,7 +1,7 @@
 /** Seeds a member's volume from a survivor or a stored snapshot, and then starts the member. */
 
 import { incarnationName } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
@@ -46,7 +46,7 @@ export type NodeLossHandler = (loss: NodeLoss) => Step;
 export const restartAfterNodeLoss =
   (s: ClusterState, step: (why: string) => Step): NodeLossHandler =>
   ({ at, why, message: says, node }) =>
-    at !== undefined && at <= s.observed.now ? step(why) : wait('NodeLost', says, RETRY_MS, present({ node }));
+    at !== undefined && at <= s.observed.now ? step(why) : wait('NodeLost', says, RETRY_MS, omitUndefined({ node }));
 
 export type Cleanup = {
   readonly pods: readonly ObjectName[];
@@ -144,7 +144,7 @@ export const awaitStart = (
     return {
       do: 'BringUp',
       why: messages.starting,
-      places: [placement(slot, incarnation, config, false, slot.memory ? fill : undefined)],
+      placements: [placement(slot, incarnation, config, false, slot.memory ? fill : undefined)],
     };
   }
   if (pod.deleting) return wait(messages.reason, `waiting for ${pod.name} to terminate`, RETRY_MS);

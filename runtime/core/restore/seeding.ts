@@ -19,7 +19,7 @@ import {
   SEED_SUFFIX,
   seedPodNameFor,
 } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compare } from '../../../api/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
@@ -209,7 +209,7 @@ const fromSnapshot = (
   const request = {
     source: location,
     version: of.spec.version,
-    ...present({ opened, sha256 }),
+    ...omitUndefined({ opened, sha256 }),
   };
   return {
     steps: [
@@ -236,7 +236,7 @@ const builders = (
   const { securityContext } = etcd ?? {};
   const common = {
     imagePullPolicy: 'IfNotPresent',
-    ...present({ securityContext }),
+    ...omitUndefined({ securityContext }),
     terminationMessagePolicy: 'FallbackToLogsOnError',
   } as const;
   return {
@@ -250,7 +250,7 @@ const builders = (
     }),
     server: (step, command, mounts = [DATA]) => ({
       name: step,
-      ...present({ image }),
+      ...omitUndefined({ image }),
       command: [...command],
       ...(etcd?.resources === undefined ? {} : { resources: etcd.resources }),
       ...common,
@@ -314,19 +314,19 @@ export const seedPod = (of: Seeding): Pod => {
       },
       annotations: {
         [ANNOTATIONS.clusterUID]: of.clusterUID ?? '',
-        ...present({ [ANNOTATIONS.restoring]: of.createdFrom }),
+        ...omitUndefined({ [ANNOTATIONS.restoring]: of.createdFrom }),
       },
       ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),
     },
     spec: {
       // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed.
-      ...present({ serviceAccountName }),
+      ...omitUndefined({ serviceAccountName }),
       // A failure is retried in a new Pod from the first step, because etcdutl rejects an existing directory.
       restartPolicy: 'Never',
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: 10,
-      ...present({
+      ...omitUndefined({
         securityContext: pod.securityContext,
         nodeSelector: pod.nodeSelector,
         affinity: seedAffinity(spec.template),
@@ -425,7 +425,7 @@ export const parseSeedReport = (message: string): SeedReport | undefined => {
         sha256,
         snapshotBytes,
         ...(typeof takenAt === 'string' ? { takenAt } : {}),
-        ...present({ opened }),
+        ...omitUndefined({ opened }),
       }
     : undefined;
 };

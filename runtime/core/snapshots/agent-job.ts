@@ -6,7 +6,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
 import { API_VERSION, GROUP, LABELS } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 
 /** Label on the Job and its Pod with the name of the EtcdSnapshot. No Service of the cluster selects it. */
 export const SNAPSHOT_LABEL = `${GROUP}/snapshot`;
@@ -117,7 +117,7 @@ export const agentJob = (options: AgentJobOptions): Job => {
           // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed even
           // with a ServiceAccount.
           automountServiceAccountToken: false,
-          ...present({ serviceAccountName: options.serviceAccountName }),
+          ...omitUndefined({ serviceAccountName: options.serviceAccountName }),
           enableServiceLinks: false,
           securityContext: RESTRICTED_POD,
           ...options.pod,

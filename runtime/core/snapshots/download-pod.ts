@@ -5,7 +5,7 @@
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { type KnownSnapshot, knownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreAccess } from '../store/location.ts';
@@ -62,7 +62,7 @@ export const downloadPod = (
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: RESTRICTED_POD,
-      ...present({ serviceAccountName: store.serviceAccountName, nodeSelector, tolerations, imagePullSecrets }),
+      ...omitUndefined({ serviceAccountName: store.serviceAccountName, nodeSelector, tolerations, imagePullSecrets }),
       containers: [container(image, stored, store)],
       volumes: [...store.volumes],
     },

@@ -7,7 +7,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Container, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
@@ -116,7 +116,7 @@ const volume = ({ placement, sizeBytes }: ProofJobOptions): Volume => {
       volumeClaimTemplate: {
         spec: {
           accessModes: ['ReadWriteOnce'],
-          ...present({ storageClassName: placement.storageClassName }),
+          ...omitUndefined({ storageClassName: placement.storageClassName }),
           resources: { requests: { storage: size } },
         },
       },
@@ -175,7 +175,7 @@ export const proofJob = (options: ProofJobOptions): Job => {
     serviceAccountName: store.serviceAccountName,
     pod: {
       terminationGracePeriodSeconds: 10,
-      ...present({ imagePullSecrets, nodeSelector, tolerations }),
+      ...omitUndefined({ imagePullSecrets, nodeSelector, tolerations }),
       initContainers: [
         {
           ...fetch,

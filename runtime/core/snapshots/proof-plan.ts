@@ -6,7 +6,7 @@
 
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
@@ -141,7 +141,7 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
         message: `restored with etcd ${report.etcdVersion} and matches its manifest: ${report.compared.join(', ')}${report.remark === undefined ? '' : `; ${report.remark}`}`,
         etcdVersion: report.etcdVersion,
         revision: report.revision,
-        ...present({ keys: report.keys, hash: report.hash, space: report.space }),
+        ...omitUndefined({ keys: report.keys, hash: report.hash, space: report.space }),
         compared: [...report.compared],
       }
     : { ...base, ...verdictFor(report.reason), message: report.message.slice(0, 1_000) };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { planSchedule, retentionRules, type ScheduledSnapshot, type ScheduleObserved } from './schedule-plan.ts';
 
 const at = (text: string): number => Date.parse(`2026-11-30T${text}Z`);
@@ -30,7 +30,7 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
   deleting: false,
   proofRequested: false,
   status: {
-    ...present({ phase }),
+    ...omitUndefined({ phase }),
     ...(phase === 'Complete' ? { completionTime: `2026-11-30T${created}.000Z`, revision: '7' } : {}),
     ...(phase === 'Failed'
       ? {

@@ -12,7 +12,7 @@ import type {
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
@@ -128,7 +128,7 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
             snapshot: name,
             result: proof.result,
             reason: proof.reason,
-            ...present({ message: proof.message }),
+            ...omitUndefined({ message: proof.message }),
             time: proof.time,
           },
         ],
@@ -286,9 +286,9 @@ const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, nam
   const next: EtcdSnapshotScheduleStatus = {
     ...before,
     ...(begun === undefined ? {} : { lastScheduleTime: time(begun) }),
-    ...present({ lastSnapshot: name }),
+    ...omitUndefined({ lastSnapshot: name }),
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
-    ...present({ lastProof: proof }),
+    ...omitUndefined({ lastProof: proof }),
     ...(proof?.result === 'Passed' ? { lastProvenTime: proof.time } : {}),
     ...countSinceProof(observed, proof, begun !== undefined),
     observedGeneration: observed.generation,

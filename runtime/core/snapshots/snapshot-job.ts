@@ -4,7 +4,7 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { GROUP, SNAPSHOT_APP } from '../../../api/names.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -75,7 +75,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
     },
     members: options.sources,
     destination: options.destination,
-    ...present({ schedule: options.schedule }),
+    ...omitUndefined({ schedule: options.schedule }),
   };
   const { caSecret, clientSecret, rootSecret } = options.access;
   const env: EnvVar[] = [

@@ -6,7 +6,7 @@
 
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
@@ -207,7 +207,7 @@ const complete = (
         memberID: manifest.memberID,
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
-        ...present({ retention, agentImage: observed.agentImage }),
+        ...omitUndefined({ retention, agentImage: observed.agentImage }),
       },
     ),
   };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { byRevision, knownSnapshot } from './known-snapshots.ts';
 
 const snapshot = (
@@ -13,7 +13,7 @@ const snapshot = (
   kind: 'EtcdSnapshot',
   metadata: { name, namespace: 'team-a' },
   spec: { clusterRef: { name: 'demo' }, destination },
-  ...present({ status }),
+  ...omitUndefined({ status }),
 });
 const complete = {
   phase: 'Complete',

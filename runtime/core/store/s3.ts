@@ -1,6 +1,6 @@
 /** Stores snapshots in a bucket on an S3-compatible server. */
 import type { EnvVar } from 'kubernetes-types/core/v1.js';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { LocationOf, Store } from './location.ts';
 
 const CA_MOUNT = '/etc/etcd-operator/store-ca';
@@ -19,7 +19,7 @@ export const WITHOUT_NODE_IDENTITY: readonly EnvVar[] = [
 
 const credential = (secret: string, key: string, optional?: true): EnvVar => ({
   name: key,
-  valueFrom: { secretKeyRef: { name: secret, key, ...present({ optional }) } },
+  valueFrom: { secretKeyRef: { name: secret, key, ...omitUndefined({ optional }) } },
 });
 
 export const s3 = (location: LocationOf<'s3'>): Store => {

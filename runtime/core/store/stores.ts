@@ -3,7 +3,7 @@
  * `scripts/store-schema.ts` and run `npm run generate`. The compiler then flags the table below and all other code that
  * must handle it.
  */
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StoreKind } from '../../../api/stores.ts';
 import type { Installation } from './installation.ts';
 import type { LocationOf, Store, StoreAccess, StoreFields, StoreLocation } from './location.ts';
@@ -32,13 +32,13 @@ export const readLocation = (fields: StoreFields): StoreLocation | InvalidLocati
     const why = `must have exactly one of ${kinds.join(' and ')}; set the one you want and remove the others`;
     return { kind: 'unclear', why };
   }
-  return { kind, ...fields[kind], ...present({ encryption: fields.encryption }) } as StoreLocation;
+  return { kind, ...fields[kind], ...omitUndefined({ encryption: fields.encryption }) } as StoreLocation;
 };
 
 /** The inverse of {@link readLocation}. */
 export const toStoreFields = ({ kind, encryption, ...settings }: StoreLocation): StoreFields => ({
   [kind]: settings,
-  ...present({ encryption }),
+  ...omitUndefined({ encryption }),
 });
 
 /** The display form of a location: `s3://bucket/key` or `pvc://CLAIM_NAME/path`. */

@@ -1,6 +1,6 @@
 /** The rules that apply spec changes to members. */
 
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
@@ -77,7 +77,7 @@ export const rollOut: Rule<Listed> = {
       kind: 'ReplaceMember',
       target: name,
       why: 'its settings changed and its data would not survive a restart',
-      ...present({ memberID: slot.memberID }),
+      ...omitUndefined({ memberID: slot.memberID }),
     };
   },
 };

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { present } from '../../../api/present.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { condition, etcdCluster, getCluster, inMemory, ready, uidsOf, VERSION, volumesOf } from '../etcd-cluster.ts';
 import { assertSingleCluster } from '../identity.ts';
@@ -50,7 +50,7 @@ describe('the API server rejects', () => {
       const before = await assertSingleCluster(ns, 'demo', 1);
       const volumes = uidsOf(await volumesOf(ns, 'demo'));
       const changed = (storage: EtcdCluster['spec']['storage']): Promise<string> =>
-        expectRejection(ns.apply(etcdCluster('demo', { replicas: 1, ...present({ storage }) })));
+        expectRejection(ns.apply(etcdCluster('demo', { replicas: 1, ...omitUndefined({ storage }) })));
       assert.match(await changed({ size: '1Gi' }), /spec\.storage\.size/);
       assert.match(await changed({ size: '2Gi', medium: 'Memory' }), /medium/);
       assert.match(await changed({ size: '2Gi', storageClassName: 'other' }), /storageClassName/);

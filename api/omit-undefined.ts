@@ -8,7 +8,7 @@ type Present<T> = {
  * Returns the object without its undefined fields. Unset optional fields must be omitted, because the API server and
  * JSON merge patches treat every field that is present as set.
  */
-export const present = <T extends object>(fields: T): Present<T> => {
+export const omitUndefined = <T extends object>(fields: T): Present<T> => {
   const defined: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(fields)) if (value !== undefined) defined[name] = value;
   return defined as Present<T>;
