@@ -173,7 +173,7 @@ test(
         ],
         [{ tolerations: [{ operator: 'Exists' }] }, /spec\.tolerations \* \(allowed: none\)/],
         [{ nodeSelector: { 'node-role.kubernetes.io/control-plane': '' } }, /node-role\.kubernetes\.io\/control-plane/],
-        [{ additionalMetadata: { labels: { app: 'vault' } } }, /spec\.additionalMetadata app/],
+        [{ additionalMetadata: { labels: { app: 'vault' } } }, /spec\.additionalMetadata key app/],
         [
           { image: { repository: 'evil/etcd' } },
           /spec\.image\.repository evil\/etcd \(allowed: quay\.io\/coreos\/etcd\)/,
