@@ -1,4 +1,4 @@
-# The cluster starts with the data of a snapshot, and takes snapshots by a schedule.
+# A cluster that bootstraps from a snapshot and takes scheduled snapshots.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Two of three members serve. A cluster that forms is not available before all members serve.
+# Two of three members are serving. A bootstrapping cluster is not available until all of them are.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

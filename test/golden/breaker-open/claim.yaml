@@ -1,4 +1,5 @@
-# Settled. The claim says that Crossplane's circuit breaker is open. The renderer has a closed one and corrects the condition.
+# Steady state, but the status reports an open circuit breaker. The renderer's breaker is closed, so it corrects the
+# condition.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# The EtcdCertificateSet of a cluster. It has the Certificates for cert-manager.
+# The EtcdCertificateSet of a cluster, which composes cert-manager's Certificates.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCertificateSet
 metadata:

@@ -1,4 +1,5 @@
-# replicas was just changed from 3 to 5. The runtime has not seen it, so the claim is progressing and shows the old generation.
+# replicas has just changed from 3 to 5. The controller has not observed that yet, so the EtcdCluster is progressing and
+# reports the old generation.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

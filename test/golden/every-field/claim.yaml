@@ -1,5 +1,5 @@
-# Every field of the claim. additionalMetadata cannot replace the operator's own labels and annotations, and the claim's own
-# ones are not copied.
+# Every field of the spec. additionalMetadata cannot override the operator's labels and annotations, and those of the
+# EtcdCluster are not copied.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# The smallest claim. None of its objects exists yet.
+# A minimal EtcdCluster whose objects do not exist yet.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# A manifest for the Go operator, as its users have it.
+# A typical manifest for cozystack/etcd-operator.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -16,7 +16,7 @@ spec:
   additionalMetadata:
     labels:
       team: platform
-  # Charts write these although they have nothing to say. They change nothing that is rendered.
+  # Charts render these empty values, which must not change the output.
   bootstrap: {}
   imagePullSecrets:
     - {}

@@ -1,4 +1,4 @@
-# A claim was deleted and applied again. The five members of the old claim still exist, but do not count as members of the new
+# The EtcdCluster was deleted and reapplied. The five old members still exist, but do not count as members of the new
 # one.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster

@@ -1,4 +1,4 @@
-# A user deleted demo-1, so that it is replaced. Its key is not ready, and stays in the composition.
+# The user deleted demo-1 to have it replaced. It is not ready and stays in the composition.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Data in memory. The 512Mi of the tmpfs are added to the memory limit, and to the memory request, which equals the limit.
+# In-memory storage. The 512Mi tmpfs is added to the memory limit, and to the request because that equals the limit.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

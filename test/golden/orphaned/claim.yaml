@@ -1,5 +1,5 @@
-# A claim was deleted with --cascade=orphan and applied again. Crossplane observes no objects; the function finds slots 0, 2 and
-# 3 by label.
+# The EtcdCluster was deleted with --cascade=orphan and reapplied. Crossplane observes no objects, so the function finds
+# slots 0, 2 and 3 by label.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

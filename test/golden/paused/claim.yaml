@@ -1,4 +1,4 @@
-# With replicas 0 a cluster keeps all of its members. It is settled when the runtime reports Paused.
+# With replicas: 0, a cluster keeps all its members. It is in steady state once the controller reports Paused.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Two of three members are lost. The claim shows the runtime's conditions unchanged.
+# Two of three members are lost. The EtcdCluster shows the controller's conditions unchanged.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,5 @@
-# The EtcdQuorum was deleted and made again without a status. The claim keeps its old status, above all the cluster ID.
+# The EtcdQuorum was deleted and recreated without a status. The EtcdCluster keeps its previous status, in particular
+# the cluster ID.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

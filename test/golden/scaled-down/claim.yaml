@@ -1,4 +1,5 @@
-# From 5 to 3 members. The runtime has removed members 1 and 4. So their keys are gone, and no new member is made in slot 1.
+# Scaled from 5 to 3. The controller has removed members 1 and 4, so they leave the composition and slot 1 is not
+# refilled.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,5 @@
-# Slots 1 and 4 are Removed, and the claim now needs one more member. Slot 1 keeps its key for this member, slot 4 loses it.
+# Slots 1 and 4 are Removed, and the spec now needs one more member. Slot 1 stays in the composition for it, and slot 4
+# leaves.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# From 5 to 3 members. No member is Removed yet, so all five keys stay, and only the EtcdQuorum has the smaller number.
+# Scaling from 5 to 3. No member is Removed yet, so all five stay and only the EtcdQuorum has the new size.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# The cluster is as the claim describes it. Every key is ready, and the function is called again after a minute.
+# The cluster matches its spec. Every composed resource is ready, and the function is called again after a minute.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

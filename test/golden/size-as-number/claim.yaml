@@ -1,4 +1,4 @@
-# A storage size may be a number. The volume is the same as with a text.
+# storage.size as a number gives the same volume as a string.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

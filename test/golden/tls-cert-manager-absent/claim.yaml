@@ -1,4 +1,4 @@
-# cert-manager is not installed. All objects except the Certificates are made, and a condition says so.
+# cert-manager is not installed. Everything except the Certificates is created, and a condition reports that.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Mutual TLS for clients and TLS among members, with certificates of cert-manager and every setting.
+# Mutual TLS for clients and TLS between peers, with cert-manager and every setting.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

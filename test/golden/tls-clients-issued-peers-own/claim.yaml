@@ -1,4 +1,4 @@
-# TLS for clients with a certificate of cert-manager, and among members with a Secret of the user.
+# Client TLS from cert-manager, and peer TLS from the user's Secret.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

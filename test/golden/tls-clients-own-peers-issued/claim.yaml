@@ -1,4 +1,4 @@
-# TLS for clients with a Secret of the user, and among members with a certificate of cert-manager.
+# Client TLS from the user's Secret, and peer TLS from cert-manager.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# TLS for clients with a Secret of the user. Members use no TLS among themselves.
+# Client TLS from the user's Secret, and no peer TLS.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Mutual TLS for clients and TLS among members, with Secrets of the user. auth is set but turned off.
+# Mutual TLS for clients and peer TLS, from the user's Secrets. auth is present but disabled.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# TLS among members with a certificate of cert-manager. Clients use no TLS.
+# Peer TLS from cert-manager, and no client TLS.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# TLS among members with a Secret of the user. Clients use no TLS.
+# Peer TLS from the user's Secret, and no client TLS.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# TLS for clients, which need no certificate. Members use no TLS among themselves.
+# Client TLS without client certificates, and no peer TLS.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
