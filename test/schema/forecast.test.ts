@@ -28,7 +28,7 @@ const STEPS = composition.spec.pipeline.map(({ input }) => input);
 const etcdCluster = (spec: object) => ({
   apiVersion: API_VERSION,
   kind: 'EtcdCluster',
-  metadata: { name: 'foretold' },
+  metadata: { name: 'planned' },
   spec: { version: '3.6.16', ...spec },
 });
 
@@ -46,8 +46,8 @@ const seedCluster = async (): Promise<void> => {
   const clusterID = 'cdf818194e3a8c32';
   const bootstrapped = etcdCluster({ storage: { size: '2Gi' } });
   await createWithStatus(CLUSTERS, bootstrapped, { clusterID });
-  const { spec } = (await server.request('GET', `${CLUSTERS}/foretold`)).body as EtcdCluster;
-  const input = { name: 'foretold', namespace: 'default', namespaceLabels: {}, spec };
+  const { spec } = (await server.request('GET', `${CLUSTERS}/planned`)).body as EtcdCluster;
+  const input = { name: 'planned', namespace: 'default', namespaceLabels: {}, spec };
   const conditions = [
     { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' },
   ];
@@ -58,7 +58,7 @@ const seedCluster = async (): Promise<void> => {
         clusterID,
         phase: 'Running',
         version: '3.6.16',
-        leader: 'foretold-0',
+        leader: 'planned-0',
       });
     }
     if (object.kind !== 'EtcdMember') continue;
@@ -98,26 +98,26 @@ const plan = async (
 };
 
 it('reports no changes for an unchanged spec, despite the defaults that the API server added to its objects', async () => {
-  const { code, output } = await plan(['foretold', 'replicas=3']);
-  assert.equal(output, 'Nothing happens to foretold: no member and no other object of it changes.\n');
+  const { code, output } = await plan(['planned', 'replicas=3']);
+  assert.equal(output, 'No changes to planned: its members and other objects stay as they are.\n');
   assert.equal(code, 0);
 });
 
 it('shows the order in which members restart', async () => {
-  const { output } = await plan(['foretold', 'version=3.6.17']);
-  const order = [...output.matchAll(/^ +\d\. (foretold-\d) restarts/gm)].map(([, name]) => name);
-  assert.deepEqual(order, ['foretold-2', 'foretold-1', 'foretold-0'], output);
+  const { output } = await plan(['planned', 'version=3.6.17']);
+  const order = [...output.matchAll(/^ +\d\. (planned-\d) restarts/gm)].map(([, name]) => name);
+  assert.deepEqual(order, ['planned-2', 'planned-1', 'planned-0'], output);
 });
 
 it("quotes the API server's reason for rejecting an edit", async () => {
-  const { code, output } = await plan(['foretold', 'storage.medium=Memory']);
-  assert.match(output, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.storage/);
+  const { code, output } = await plan(['planned', 'storage.medium=Memory']);
+  assert.match(output, /^This edit of planned is rejected\. No members change\.\n\nRejected {4}.*spec\.storage/);
   assert.equal(code, 2, output);
 });
 
 it('does the same for an edited file', async () => {
   const { code, output } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replicas: 10 })));
-  assert.match(output, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.replicas/);
+  assert.match(output, /^This edit of planned is rejected\. No members change\.\n\nRejected {4}.*spec\.replicas/);
   assert.equal(code, 2, output);
 });
 
@@ -126,7 +126,7 @@ it('describes what a new EtcdCluster would create, without creating it', async (
   const { code, output } = await plan(['-f', '-'], JSON.stringify(other));
   assert.match(
     output,
-    /^This makes a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./,
+    /^This creates a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./,
   );
   assert.equal(code, 0, output);
   assert.equal((await server.request('GET', `${CLUSTERS}/unborn`)).code, 404);
@@ -134,5 +134,5 @@ it('describes what a new EtcdCluster would create, without creating it', async (
 
 it('reports an unknown field', async () => {
   const { output } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replica: 5 })));
-  assert.match(output, /^Refused {5}unknown field "spec\.replica"$/m);
+  assert.match(output, /^Rejected {4}unknown field "spec\.replica"$/m);
 });

@@ -74,7 +74,7 @@ for (const [what, object] of wrong) {
   test(`the controller may not create a Secret ${what}`, async () => {
     const { code, body } = await create(object);
     assert.equal(code, 422, body.message);
-    assert.match(body.message, /the runtime writes Secrets/);
+    assert.match(body.message, /the controller may write only Secrets/);
   });
 }
 

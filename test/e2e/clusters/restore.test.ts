@@ -71,7 +71,7 @@ describe('a cluster with spec.bootstrap.restore', {
         reason: 'SnapshotDamaged',
       });
       t.diagnostic(message ?? '');
-      assert.match(message ?? '', /altered/);
+      assert.match(message ?? '', /altered\.db .*was modified/);
 
       await ready(ns, 'copy', { deadlineMs: 180_000 });
       await assertSingleCluster(ns, 'copy', 5);
