@@ -94,7 +94,7 @@ export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
     {
-      purpose: `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${currentSizeText(subject)} above 3.2 times the quota`,
+      purpose: `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example to twice its value. Keep storage.size${currentSizeText(subject)} above 3.2 times the quota`,
       command: kubectl(`edit etcdcluster ${cluster}`),
     },
     { purpose: 'or free up space. First check which keys use it', command: kubectl(`etcd space ${cluster}`) },

@@ -134,8 +134,10 @@ export const listSuccessors = (s: ClusterState, step: Step, installation: Instal
 
 /** The message of a rollout or replacement that is held. */
 export const heldMessage = (member: string, { reason, message }: Refusal): string =>
-  `${member} keeps running, because its replacement could not start: ${message}${
-    reason === 'Unschedulable' ? `. Undo the change, or delete EtcdMember ${member} to replace it on another node` : ''
+  `${member} keeps running, because its new Pod could not start: ${message}${
+    reason === 'Unschedulable'
+      ? `. Undo the change. Only if another node satisfies it, delete EtcdMember ${member} to replace the member there`
+      : ''
   }`;
 
 /** The step to execute instead of one whose successors were rejected. */

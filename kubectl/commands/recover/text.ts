@@ -36,7 +36,7 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
     ? indented(page, 'The operator found no member or snapshot with data.')
     : table(
         { ...page, width: page.width - 4 },
-        ['DATA', 'KIND', 'REVISION', 'TAKEN', 'LOST'],
+        ['DATA', 'KIND', 'REVISION', 'CREATED', 'LOST'],
         data.map((one) => sourceRow(one, now)),
       ).map((line) => `    ${line}`)),
 ];

@@ -176,6 +176,6 @@ export const followReplacement = (
       : `Step 2 of 3: creating the new ${name}.${problemText}`
     : operation?.target === name || member === undefined
       ? `Step 1 of 3: removing the old ${name} and deleting its volume.`
-      : `Waiting for the operator to start.${problemText}`;
+      : `Waiting for the operator to begin the replacement.${problemText}`;
   return { ...buildReport(ref, 'Running', says), ...rest };
 };

@@ -7,7 +7,7 @@ import type { ClusterRestore } from './model.ts';
 const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
   table(
     page,
-    ['SNAPSHOT', 'TAKEN', 'REVISION', 'RESTORING IT LOSES'],
+    ['SNAPSHOT', 'CREATED', 'REVISION', 'RESTORING IT LOSES'],
     choices.map(({ snapshot, takenAt, revision = '?', loses }) => [
       snapshot,
       ago(Date.parse(at), takenAt) ?? '?',

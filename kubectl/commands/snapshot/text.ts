@@ -40,7 +40,7 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
   const take = `To take one: ${kubectl(`etcd snapshot take ${cluster ?? 'CLUSTER'}`)}`;
   if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshots. ${take}`;
   const isAll = cluster === undefined;
-  const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'TAKEN', 'REVISION', 'SIZE', 'RESTORE TEST'];
+  const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'CREATED', 'REVISION', 'SIZE', 'RESTORE TEST'];
   const good = items.find(isUsable);
   return sections(
     table(

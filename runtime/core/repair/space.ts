@@ -143,7 +143,7 @@ export const spaceExhausted: Rule<Listed> = {
     return {
       do: 'AskHuman',
       reason: 'SpaceExhausted',
-      message: `etcd rejects writes because a database has reached its quota: ${sizes.join('; ')}. Delete keys and compact until at most three quarters of the quota are in use, or raise options.quotaBackendBytes`,
+      message: `etcd rejects writes because a database has reached its quota: ${sizes.join('; ')}. Delete keys and compact until at most three quarters of the quota is in use, or raise options.quotaBackendBytes`,
     };
   },
 };
