@@ -2,6 +2,7 @@
  * Publishes this commit and earlier releases to the registry of a fresh local cluster, so that tests can install them
  * as users do.
  */
+import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, succeeds } from '../../scripts/lib/command.ts';
@@ -72,9 +73,12 @@ async function publishRelease(commit: string): Promise<Published> {
   });
   await run([process.execPath, 'scripts/ready.cjs'], { cwd: directory, ...timeout });
   // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
-  const build = (await import(
-    join(directory, 'scripts/release/build.ts')
-  )) as typeof import('../../scripts/release/build.ts');
+  // Releases up to 2a6264e keep the build script in deploy/.
+  const script = ['scripts/release/build.ts', 'deploy/build.ts']
+    .map((path) => join(directory, path))
+    .find((path) => existsSync(path));
+  if (script === undefined) throw new Error(`Release ${commit} has no build script`);
+  const build = (await import(script)) as typeof import('../../scripts/release/build.ts');
   const options = { prefix, tag: commit };
   for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
     await crossplane(['xpkg', 'push', '-f', image.archive, `${image.name}:${image.tag}`]);
