@@ -71,7 +71,7 @@ describe('a cluster with spec.bootstrap.restore', {
         reason: 'SnapshotDamaged',
       });
       t.diagnostic(message ?? '');
-      assert.match(message ?? '', /altered\.db .*was modified/);
+      assert.match(message ?? '', /altered\.db: .*embedded digest/);
 
       await ready(ns, 'copy', { deadlineMs: 180_000 });
       await assertSingleCluster(ns, 'copy', 5);
