@@ -3,11 +3,9 @@ import type { ConditionDetails, MemberDetails } from '../../api/conditions.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
-import { legacyConditionDetails, legacyMemberDetails } from './legacy-messages.ts';
+import { legacyConditionDetails, legacyMemberDetails, type Reported } from './legacy-messages.ts';
 
 export type Details = ConditionDetails & MemberDetails;
-
-type Reported = { readonly type: string; readonly reason: string; readonly message?: string };
 
 const unlessEmpty = (details: Details): Details | undefined =>
   Object.keys(details).length === 0 ? undefined : details;

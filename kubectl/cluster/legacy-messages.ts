@@ -5,11 +5,13 @@
  * Plugins from those releases match the same phrases in today's messages. Keep these phrases when you reword a message;
  * rewording.test.ts fails otherwise.
  */
+
 import type { ConditionDetails, MemberDetails, RecoveryOption } from '../../api/conditions.ts';
+import type { EventDetails } from '../../api/event-details.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { splitMessage } from './message.ts';
 
-type Reported = { readonly reason: string; readonly message?: string };
+export type Reported = { readonly type: string; readonly reason: string; readonly message?: string };
 
 const nodeIn = (message: string): string | undefined => /^node ([^\s,]+)/.exec(message)?.[1];
 
@@ -61,9 +63,7 @@ export const legacyMemberDetails = ({ reason, message = '' }: Reported): MemberD
 };
 
 /** The annotations of an Event, from a message such as `AddMember demo-1: joined`. */
-export const legacyEventDetails = (
-  message: string,
-): { readonly operation?: string; readonly outcome?: string; readonly subjects: readonly string[] } => {
+export const legacyEventDetails = (message: string): EventDetails => {
   const [, operation, outcome] = /^([A-Z][A-Za-z]+ [a-z0-9.-]+): (.*)$/.exec(message) ?? [];
   return { ...omitUndefined({ operation, outcome }), subjects: message.split(/[\s:,]+/) };
 };

@@ -591,7 +591,7 @@ for (const implementation of implementations) {
         return classifyExit({ exitCode: exitCode ?? 0, message: terminationMessage, joining: true }).reason;
       };
 
-      const unknownMember = await lab.allocateAddress('stranger');
+      const unknownMember = await lab.allocateAddress('outsider');
       await lab.run(unknownMember, cluster.start('existing', [...cluster.addresses, unknownMember]));
       assert.equal(await exitReason(unknownMember), 'MemberCountUnequal');
 
@@ -696,7 +696,7 @@ for (const implementation of implementations) {
       assert.deepEqual(await root.alarms(), []);
       await root.defragment();
 
-      for (const call of [() => as('root', 'wrong').status(), () => as('stranger').put('a', 'b')]) {
+      for (const call of [() => as('root', 'wrong').status(), () => as('outsider').put('a', 'b')]) {
         const fault = await assertFailsWith(call(), 'InvalidAuth');
         assert.equal(fault.message.includes('wrong') || fault.message.includes('correct'), false);
       }

@@ -272,7 +272,7 @@ export const kubeContract = (
       const ref = { resource: pods, namespace, name: 'guarded' };
       const uid = '00000000-0000-0000-0000-000000000000';
       const through = { subresource: 'status' };
-      const wrongUid = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'stranger' } }, through);
+      const wrongUid = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'outsider' } }, through);
       assert.equal(await failureReason(wrongUid), 'Conflict');
       const renewed = await kube.mergePatch(ref, { metadata: { labels: { a: '1' } } });
       assert.notEqual(renewed.metadata.resourceVersion, created.metadata.resourceVersion);

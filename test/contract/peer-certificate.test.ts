@@ -131,7 +131,7 @@ for (const version of memberEtcdVersions) {
       await member.waitForLine(/ready to serve client requests/);
       assert.equal(await requestAs(own, place.peerURL), '200');
       assert.deepEqual(await handshakeAs(own, place), { distrusted: undefined, refuses: false });
-      assert.equal((await handshakeAs(issue({ subject: 'stranger' }), place)).refuses, true);
+      assert.equal((await handshakeAs(issue({ subject: 'outsider' }), place)).refuses, true);
       for (const foreign of [peerCertificateFor('demo', 'team-b'), peerCertificateFor('other', 'team-a')]) {
         assert.match(await requestAs(foreign, place.peerURL), /ALERT_BAD_CERTIFICATE|ECONNRESET/);
       }

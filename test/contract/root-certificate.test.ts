@@ -139,7 +139,7 @@ for (const version of memberEtcdVersions) {
       await root.roleAdd('root');
       await root.userGrantRole('root', 'root');
       await root.authEnable();
-      for (const name of [undefined, 'shop', 'stranger']) {
+      for (const name of [undefined, 'shop', 'outsider']) {
         const nobody = secured.as(voter, client(name));
         // etcd serves these calls even to a client without permissions.
         await nobody.status();

@@ -176,7 +176,7 @@ describe('a running cluster', () => {
 
   variant(
     'removes an etcd member that has no objects, but reports one with a foreign name for manual action',
-    inNamespace('stranger', async (ns) => {
+    inNamespace('outsider', async (ns) => {
       await ns.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
       await ready(ns, 'demo');
       const add = async (url: string): Promise<string> => {
