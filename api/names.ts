@@ -309,3 +309,6 @@ export const clusterLabels = (cluster: string): Record<string, string> => ({
 });
 
 export const DEFAULT_IMAGE_REPOSITORY = 'quay.io/coreos/etcd';
+
+/** The user and group ID of the operator's images and, by default, of its Pods. */
+export const NON_ROOT_ID = 65532;

@@ -41,7 +41,8 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   pods: [...WATCHED, 'create', 'patch', 'delete'],
   persistentvolumeclaims: [...WATCHED, 'create', 'patch', 'delete'],
   poddisruptionbudgets: [...WATCHED, 'create', 'patch', 'delete'],
-  secrets: ['list', 'watch', 'create', 'patch'],
+  // Delete is for changing owners under OwnerReferencesPermissionEnforcement.
+  secrets: ['list', 'watch', 'create', 'patch', 'delete'],
   events: ['create', 'list', 'patch'],
 };
 
@@ -102,15 +103,12 @@ async function collect(file: string, named: Set<string>): Promise<void> {
   }
 }
 
-test('no role can delete Secrets, exec into Pods or use wildcards', () => {
-  for (const { resources: names = [], verbs, apiGroups = [] } of documents.flatMap(({ rules }) => rules ?? [])) {
-    assert.ok(!names.includes('pods/exec'), String(names));
-    if (names.includes('secrets')) {
-      assert.deepEqual(
-        verbs.filter((verb) => !['list', 'watch', 'create', 'patch'].includes(verb)),
-        [],
-      );
+test('no role can exec into Pods or use wildcards, and only the controller has access to Secrets', () => {
+  for (const { metadata, rules = [] } of documents) {
+    for (const { resources: names = [], verbs, apiGroups = [] } of rules) {
+      assert.ok(!names.includes('pods/exec'), String(names));
+      if (names.includes('secrets')) assert.equal(metadata?.name, 'etcd-operator-runtime');
+      assert.ok(![...names, ...verbs, ...apiGroups].includes('*'), String(names));
     }
-    assert.ok(![...names, ...verbs, ...apiGroups].includes('*'), String(names));
   }
 });

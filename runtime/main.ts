@@ -38,6 +38,7 @@ import {
   updateRetainedVolumeMetrics,
 } from './controllers/manager/metrics.ts';
 import { readOwnImage } from './controllers/manager/own-image.ts';
+import { withPlatformIDs } from './controllers/manager/platform-ids.ts';
 import { createDataHashProbe } from './controllers/observe/data-hashes.ts';
 import { createFreePagesProbe } from './controllers/observe/free-pages.ts';
 import { runPolicyCounter } from './controllers/policies/counting.ts';
@@ -128,7 +129,7 @@ const secrets = createNamedSecrets({
   onIncident: ({ what }) => metrics.watchIncidents.inc({ resource: 'secrets', what }),
 });
 const ctx: ReconcileContext = {
-  kube,
+  kube: options.platformUserIds ? withPlatformIDs(kube) : kube,
   caches,
   etcd,
   probe: createEtcdHealthProbe(),

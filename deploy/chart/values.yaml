@@ -51,6 +51,10 @@ baseline: Audit
 # nodes can.
 nodeIdentity: false
 
+# Leaves the user and group IDs of all Pods to the platform. OpenShift requires this. Where nothing assigns IDs, etcd
+# does not start.
+platformUserIDs: false
+
 # Monitors and alert rules for the Prometheus Operator, which must already be installed.
 monitoring:
   enabled: false

@@ -90,6 +90,11 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
+  # With the OwnerReferencesPermissionEnforcement admission plugin, as on OpenShift, changing an object's owners requires
+  # permission to delete it. The controller never deletes a Secret, and secret-policy.yaml denies it.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [delete]
   # The controller lists the Events of a pending volume, because only they show the cause.
   - apiGroups: [""]
     resources: [events]

@@ -5,6 +5,8 @@
 # The one exception is Secrets that cert-manager issued for a cluster, identified by a label from their Certificate. The
 # controller may change only their owners, so that they are deleted with their EtcdCluster.
 #
+# It may not delete any Secret. RBAC grants that verb only because some API servers require it for changing owners.
+#
 # The policy identifies the controller by its ServiceAccount name, in any namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -16,7 +18,7 @@ spec:
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
-        operations: [CREATE, UPDATE]
+        operations: [CREATE, UPDATE, DELETE]
         resources: [secrets]
   matchConditions:
     - name: by-the-runtime
@@ -38,14 +40,16 @@ spec:
         owner.apiVersion.startsWith('etcd-operator.cozystack.io/') || owner.apiVersion.startsWith('cert-manager.io/') ||
         (has(oldObject.metadata.ownerReferences) && owner in oldObject.metadata.ownerReferences)))
   validations:
+    - expression: request.operation != 'DELETE'
+      message: the controller may not delete Secrets
     - expression: >-
-        variables.onlyOwners || object.type == 'etcd-operator.cozystack.io/in-use' &&
+        object == null || variables.onlyOwners || object.type == 'etcd-operator.cozystack.io/in-use' &&
         has(object.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in object.metadata.labels &&
         object.metadata.name.startsWith(object.metadata.labels['etcd-operator.cozystack.io/cluster'] + '-') &&
         object.metadata.name.endsWith('-in-use')
       message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster
     - expression: >-
-        oldObject == null || variables.onlyOwners ||
+        object == null || oldObject == null || variables.onlyOwners ||
         (oldObject.type == 'etcd-operator.cozystack.io/in-use' &&
         has(oldObject.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in oldObject.metadata.labels)
       message: a Secret with this name already exists and was not created by the controller

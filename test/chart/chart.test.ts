@@ -179,6 +179,16 @@ describe('a value', async () => {
         [`${runtime}.containers.0.env.1`]: { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: 'http://otel:4318' },
       },
     ],
+    [
+      ['platformUserIDs=true'],
+      {
+        [`${runtime}.containers.0.args`]: ['--platform-user-ids'],
+        [`${runtime}.securityContext.runAsUser`]: undefined,
+        [`${runtime}.securityContext.runAsGroup`]: undefined,
+        [`${functionPod}.template.spec.securityContext.runAsUser`]: undefined,
+        [`${functionPod}.template.spec.securityContext.runAsGroup`]: undefined,
+      },
+    ],
     [['namespaces={shop,team-*}'], { [`${runtime}.containers.0.args`]: ['--clusters=@(shop|team-*)/*'] }],
     [['baseline=Enforce'], { [`${baseline}.mode`]: 'Enforce' }],
     [['baseline=None'], { 'EtcdPolicy/baseline': undefined }],

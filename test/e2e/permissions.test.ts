@@ -66,7 +66,7 @@ describe("the controller's ServiceAccount", () => {
     for (const [verb, resource] of [
       ['get', 'secrets'],
       ['update', 'secrets'],
-      ['delete', 'secrets'],
+      ['deletecollection', 'secrets'],
       ['create', 'pods/exec'],
       ['create', 'etcdclusters.etcd-operator.cozystack.io'],
       ['update', 'etcdclusters.etcd-operator.cozystack.io'],
@@ -98,10 +98,13 @@ describe("the controller's ServiceAccount", () => {
   );
 
   test(
-    'cannot create a Secret that is not of its own type',
+    'cannot create a Secret that is not of its own type, or delete one',
     inNamespace('secrets', async (ns) => {
       const create = ['create', 'secret', 'generic', 'somebodys', `--as=${account}`];
       assert.match(await expectRejection(ns.kubectl(create)), SECRET_DENIED);
+      await ns.kubectl(['create', 'secret', 'generic', 'somebodys']);
+      const remove = ['delete', 'secret', 'somebodys', `--as=${account}`];
+      assert.match(await expectRejection(ns.kubectl(remove)), /the controller may not delete Secrets/);
     }),
   );
 });

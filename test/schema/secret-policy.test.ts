@@ -124,6 +124,17 @@ test("the controller may change only the owners of a cluster's cert-manager Secr
   assert.equal((await patch('unrelated', { metadata: { ownerReferences: [OWNER] } })).code, 422);
 });
 
+test('the controller may delete no Secret, not even its own, while other users may', async () => {
+  for (const secret of [ownSecret(), otherSecret()]) {
+    assert.equal((await server.request('POST', SECRETS, secret)).code, 201);
+    const path = `${SECRETS}/${secret.metadata.name}`;
+    const denied = await server.request('DELETE', path, undefined, RUNTIME);
+    assert.equal(denied.code, 422, denied.body.message);
+    assert.match(denied.body.message, /the controller may not delete Secrets/);
+    assert.equal((await server.request('DELETE', path)).code, 200);
+  }
+});
+
 test('other users may write any Secret', async () => {
   assert.equal((await server.request('POST', SECRETS, otherSecret())).code, 201);
   assert.equal((await create(otherSecret(), 'system:serviceaccount:default:default')).code, 201);

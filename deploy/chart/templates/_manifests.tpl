@@ -17,6 +17,10 @@
 {{- with .values.replicas }}{{ $_ := set $spec "replicas" . }}{{ end }}
 {{- $_ := mergeOverwrite (first $spec.template.spec.containers).resources .values.resources }}
 {{- $_ := merge $spec.template.spec .values.pod }}
+{{- if .platformUserIDs }}
+{{- /* The security context must remain, because Crossplane replaces a missing one with user 2000. */}}
+{{- $_ := set $spec.template.spec "securityContext" (omit $spec.template.spec.securityContext "runAsUser" "runAsGroup") }}
+{{- end }}
 {{- end }}
 
 {{- /* Applies the chart values to one object from the manifests. */}}
@@ -26,13 +30,14 @@
 {{- $object := .object }}
 {{- $name := printf "%s/%s" $object.kind $object.metadata.name }}
 {{- if eq $name "Deployment/etcd-operator-runtime" }}
-{{- include "etcd-operator.deployment" (dict "deployment" $object "values" $values.runtime) }}
+{{- include "etcd-operator.deployment" (dict "deployment" $object "values" $values.runtime "platformUserIDs" $values.platformUserIDs) }}
 {{- $pod := $object.spec.template.spec }}
 {{- $container := first $pod.containers }}
 {{- $args := $values.runtime.args }}
 {{- with $values.etcdRepository }}{{ $args = append $args (printf "--etcd-repository=%s" .) }}{{ end }}
 {{- with $values.namespaces }}{{ $args = append $args (printf "--clusters=@(%s)/*" (join "|" .)) }}{{ end }}
 {{- if $values.nodeIdentity }}{{ $args = append $args "--node-identity" }}{{ end }}
+{{- if $values.platformUserIDs }}{{ $args = append $args "--platform-user-ids" }}{{ end }}
 {{- with $args }}{{ $_ := set $container "args" . }}{{ end }}
 {{- $env := concat $container.env $values.runtime.env }}
 {{- with $values.tracing.endpoint }}{{ $env = append $env (dict "name" "OTEL_EXPORTER_OTLP_ENDPOINT" "value" .) }}{{ end }}
@@ -40,7 +45,7 @@
 {{- with $values.runtime.image }}{{ $_ := set $container "image" . }}{{ end }}
 {{- with $values.imagePullSecrets }}{{ $_ := set $pod "imagePullSecrets" . }}{{ end }}
 {{- else if eq $name "DeploymentRuntimeConfig/function-etcd" }}
-{{- include "etcd-operator.deployment" (dict "deployment" $object.spec.deploymentTemplate "values" $values.function) }}
+{{- include "etcd-operator.deployment" (dict "deployment" $object.spec.deploymentTemplate "values" $values.function "platformUserIDs" $values.platformUserIDs) }}
 {{- else if eq $name "Function/function-etcd" }}
 {{- with $values.function.package }}{{ $_ := set $object.spec "package" . }}{{ end }}
 {{- with $values.imagePullSecrets }}{{ $_ := set $object.spec "packagePullSecrets" . }}{{ end }}

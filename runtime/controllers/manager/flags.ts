@@ -15,6 +15,7 @@ export type Flags = {
   readonly agentImage?: string;
   readonly etcdRepository: string;
   readonly nodeIdentity: boolean;
+  readonly platformUserIds: boolean;
   readonly logLevel: string;
 };
 
@@ -46,6 +47,11 @@ export const readFlags = (): Flags =>
       '--node-identity',
       "let Pods without bucket credentials use their node's cloud identity; every tenant can then read whatever the nodes can",
       DEFAULT_INSTALLATION.nodeIdentity,
+    )
+    .option(
+      '--platform-user-ids',
+      'create Pods without user and group IDs, for platforms that assign them, such as OpenShift',
+      false,
     )
     .option('--health-address <address>', 'listen address for /livez and /readyz', ':8081')
     .option('--metrics-address <address>', 'listen address for /metrics', ':8080')
