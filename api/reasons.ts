@@ -136,7 +136,7 @@ export const REASONS = {
     'Kubernetes cannot provision the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
   VolumeGrowing: 'Kubernetes is expanding the volumes while the members keep running. Wait for this to finish.',
   VolumeNotGrown:
-    'A volume is smaller than storage.size because its expansion was rejected, failed or did not finish within five minutes. The members keep running. See the message for the cause, and check that the StorageClass allows expansion and that its driver is working.',
+    'A volume is smaller than storage.size because its expansion was rejected, failed or did not finish within five minutes. The members keep running. See the message for the cause, and check that the StorageClass allows expansion and that its driver is working. To revert the expansion, lower storage.size to status.smallestVolumeSize.',
   VolumeLost: 'The volume no longer exists. Find out who deleted it.',
   ImagePullFailed:
     'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the spec.',

@@ -96,11 +96,15 @@ spec:
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(oldSelf.spec.storage.size) ||
                 quantity(has(self.spec.storage.size) ? string(self.spec.storage.size) : '1Gi')
-                .compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0
+                .compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 ||
+                (has(self.status.smallestVolumeSize) &&
+                quantity(has(self.spec.storage.size) ? string(self.spec.storage.size) : '1Gi')
+                .compareTo(quantity(self.status.smallestVolumeSize)) >= 0)
               fieldPath: .spec.storage.size
               message: >-
                 spec.storage.size cannot be decreased after bootstrap, because Kubernetes cannot shrink volumes; use the
-                previous value or a larger one
+                previous value or a larger one. While an expansion is incomplete, it can be lowered to
+                status.smallestVolumeSize
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 self.spec.storage.medium == oldSelf.spec.storage.medium
@@ -527,8 +531,8 @@ spec:
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
                       description: >-
-                        Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased.
-                        Defaults to 1Gi.
+                        Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased,
+                        except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
                           message: spec.storage.size must be > 0; set the capacity of one member, such as 8Gi
@@ -2164,6 +2168,12 @@ spec:
                 certificatesExpireAt:
                   type: string
                   description: Earliest expiry time of the certificates in use.
+                smallestVolumeSize:
+                  type: string
+                  maxLength: 64
+                  description: >-
+                    Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can
+                    lower spec.storage.size to this value to revert the expansion.
                 authEnabled: {type: boolean, description: Whether etcd authentication is enabled.}
                 lastRecovery:
                   type: string

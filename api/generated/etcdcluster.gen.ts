@@ -583,7 +583,7 @@ export interface EtcdClusterRecovery {
  */
 export interface EtcdClusterStorage {
   /**
-   * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased. Defaults to 1Gi.
+   * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
    */
   size?: number | string;
   /**
@@ -1461,6 +1461,10 @@ export interface EtcdClusterStatus {
    * Earliest expiry time of the certificates in use.
    */
   certificatesExpireAt?: string;
+  /**
+   * Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can lower spec.storage.size to this value to revert the expansion.
+   */
+  smallestVolumeSize?: string;
   /**
    * Whether etcd authentication is enabled.
    */

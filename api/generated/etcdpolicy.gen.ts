@@ -32,7 +32,7 @@ export interface EtcdPolicy {
    */
   spec: EtcdPolicySpec;
   /**
-   * Counts of the affected EtcdClusters, updated every five minutes.
+   * Counts of the affected EtcdClusters, updated about a minute after a policy changes and every five minutes.
    */
   status?: EtcdPolicyStatus;
 }
@@ -201,7 +201,7 @@ export interface EtcdPolicySpec {
   patches?: EtcdPolicyPatch[];
 }
 /**
- * Counts of the affected EtcdClusters, updated every five minutes.
+ * Counts of the affected EtcdClusters, updated about a minute after a policy changes and every five minutes.
  */
 export interface EtcdPolicyStatus {
   /**

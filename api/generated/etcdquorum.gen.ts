@@ -1393,6 +1393,10 @@ export interface EtcdQuorumStatus {
    */
   certificatesExpireAt?: string;
   /**
+   * Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.
+   */
+  smallestVolumeSize?: string;
+  /**
    * Whether etcd authentication is enabled.
    */
   authEnabled?: boolean;

@@ -60,7 +60,10 @@ export const chooseRendering = (
     quota === undefined || !(isForeign || mayExceedQuota(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => toRecord(rendering).pod === rendering.pod;
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
-  const derived = omitUndefined({ quota: derivedQuota(cluster) });
+  // After a reverted expansion, the data may already exceed the quota of the smaller size, so a quota is never lowered.
+  const floor = hasBootstrapped(request, cluster) === 'yes' ? (existing?.current.quota ?? 0) : 0;
+  const fitting = derivedQuota(cluster);
+  const derived = omitUndefined({ quota: fitting === undefined ? undefined : Math.max(fitting, floor) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
   // Removing the annotation cancels an unfinished restart and otherwise has no effect.

@@ -113,6 +113,17 @@ describe('an existing cluster', () => {
     });
   });
 
+  test('is not told that a policy in mode Audit forbids what it only reports', () => {
+    const audit = policy('strict', { mode: 'Audit', limits: { priorityClasses: [] } });
+    const { compliance } = evaluatePolicies(
+      input({ policies: [audit], claim: clusterSpec({ priorityClassName: 'high' }) }),
+    );
+    assert.equal(
+      compliance.message,
+      'EtcdPolicy strict would not allow in mode Enforce: spec.priorityClassName high (allowed: none).',
+    );
+  });
+
   test('keeps its policy values when every policy is deleted, even after an edit', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const cluster = clusterSpec({ options: {} });

@@ -193,9 +193,10 @@ const buildDecision = (
     ...findViolations(limits, 'EtcdCluster', { now: resolved.accepted.claim, was: {}, namespace }),
     ...missingFields(limits.required, resolved.effective.spec).map((field) => `spec.${field} missing`),
   ]);
-  const messages = Object.entries(violations).map(
-    ([name, problems]) => `EtcdPolicy ${name} does not allow: ${problems}`,
-  );
+  const messages = Object.entries(violations).map(([name, problems]) => {
+    const isEnforced = matched.some(({ metadata, spec }) => metadata.name === name && spec.mode === 'Enforce');
+    return `EtcdPolicy ${name} ${isEnforced ? 'does not allow' : 'would not allow in mode Enforce'}: ${problems}`;
+  });
   return {
     spec: resolved.effective.spec,
     accepted: resolved.accepted,

@@ -19,6 +19,8 @@ export type Subject = {
   readonly isBootstrapRestore?: boolean | undefined;
   /** `spec.storage.size` of the EtcdCluster. */
   readonly volumeSize?: string | number | undefined;
+  /** Set while a volume has not reached `volumeSize`. */
+  readonly smallestVolumeSize?: string | undefined;
   readonly state?: State | undefined;
   /** Whether a majority of members have lost their data, in which case bringing nodes back cannot restore quorum. */
   readonly mostLostData?: boolean | undefined;

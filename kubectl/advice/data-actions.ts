@@ -18,6 +18,23 @@ export const describeVolume: ActionBuilder = ({ pod }, kubectl) =>
         },
       ];
 
+/** Describes the member's volume if it is known, otherwise all volumes of the cluster. */
+export const describeVolumes: ActionBuilder = ({ cluster, pod }, kubectl) => [
+  {
+    purpose: 'check the status and events of the volume',
+    command: kubectl(`describe pvc ${pod ?? `-l ${LABELS.cluster}=${cluster}`}`),
+  },
+];
+
+/** An operator that does not report the smallest volume also rejects a smaller size. */
+export const revertExpansion: ActionBuilder = (subject, kubectl) =>
+  subject.smallestVolumeSize === undefined
+    ? []
+    : editField(`storage.size back to ${subject.smallestVolumeSize}`, 'to give up the expansion, set')(
+        subject,
+        kubectl,
+      );
+
 export const showPastRepairs: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose: "see when it failed, then check the node's logs at those times for disk errors and for disk cleanup jobs",

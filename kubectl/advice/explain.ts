@@ -168,6 +168,7 @@ const collectRemedies = (
     mostLostData,
     isOnlyMember: members.length === 1,
     volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
+    smallestVolumeSize: ifKnown(observed.etcdCluster)?.status?.smallestVolumeSize,
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
   };
   const memberRemedy = (memberProblem: MemberProblem): Remedy =>

@@ -197,7 +197,7 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                          description: Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased. Defaults to 1Gi.
+                          description: Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
                           x-kubernetes-validations:
                             - rule: quantity(string(self)).compareTo(quantity('0')) > 0
                               message: spec.defaults.storage.size must be > 0; set the capacity of one member, such as 8Gi
@@ -570,7 +570,7 @@ spec:
                             value: {x-kubernetes-preserve-unknown-fields: true, description: The value.}
             status:
               type: object
-              description: Counts of the affected EtcdClusters, updated every five minutes.
+              description: Counts of the affected EtcdClusters, updated about a minute after a policy changes and every five minutes.
               properties:
                 matched: {type: integer, format: int32, description: EtcdClusters in the selected namespaces.}
                 violating: {type: integer, format: int32, description: Matched clusters that violate a limit.}

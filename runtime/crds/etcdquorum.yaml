@@ -508,6 +508,7 @@ spec:
                     phase: {type: string, enum: [TrustingBoth, Announcing, Delivering, DroppingOld], description: 'TrustingBoth: members restart to trust the old and the new CA. Announcing: clients get time to pick up both. Delivering: members receive the new certificate. DroppingOld: members restart to trust only the new CA.'}
                     certificates: {type: array, maxItems: 4, items: {type: string, enum: [server, client, peer, consumer]}, description: Certificates whose CA is being rotated.}
                 certificatesExpireAt: {type: string, format: date-time, description: Earliest expiry time of the certificates in use.}
+                smallestVolumeSize: {type: string, maxLength: 64, description: 'Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.'}
                 authEnabled: {type: boolean, description: Whether etcd authentication is enabled.}
                 clientCA: {type: string, description: 'CA certificates (PEM) for verifying members, from ca.crt of the server Secret. Contains the old and the new CA during a rotation. Unset without client TLS.'}
                 operation:
