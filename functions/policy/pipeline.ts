@@ -12,6 +12,8 @@ export type ClusterInNamespace = {
   readonly name: string;
   readonly namespace: string;
   readonly namespaceLabels: { readonly [key: string]: string };
+  /** The EtcdCluster's annotations, one of which requests a restart. */
+  readonly annotations?: { readonly [key: string]: string } | undefined;
   /** The spec with the API server's defaults applied. */
   readonly spec: EtcdClusterSpec;
 };
@@ -30,14 +32,16 @@ export type Rendered = {
 /** `steps` lists the inputs of the Composition's steps in order, and `observed` the objects of a running cluster. */
 export const render = (
   steps: readonly Struct[],
-  { name, namespace, namespaceLabels, spec }: ClusterInNamespace,
+  { name, namespace, namespaceLabels, annotations = {}, spec }: ClusterInNamespace,
   policies: readonly EtcdPolicy[],
   observed: Rendered['objects'] = {},
 ): Rendered => {
   const { fatal, desired, context, conditions } = runPipeline(compose, {
     steps,
     observed: {
-      composite: { resource: { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name, namespace }, spec } },
+      composite: {
+        resource: { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name, namespace, annotations }, spec },
+      },
       resources: Object.fromEntries(Object.entries(observed).map(([key, resource]) => [key, { resource }])),
     },
     fetch: fetchFrom(policies, [
