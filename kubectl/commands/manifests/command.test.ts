@@ -65,6 +65,24 @@ describe('kubectl etcd manifests', () => {
     harness.close();
   });
 
+  it('omits the user and group IDs only where the platform assigned others', async () => {
+    const harness = await withMembers();
+    const [assigned] = harness.pods;
+    assert.ok(assigned?.spec);
+    const securityContext = { runAsNonRoot: true, fsGroup: 1_000_680_000 };
+    harness.store.put(resources.pods, { ...assigned, spec: { ...assigned.spec, securityContext } });
+    const found = (await printReplicaSets(harness)).map(({ spec }) => spec?.template.spec?.securityContext);
+    assert.deepEqual(
+      found.map((context) => [context?.runAsNonRoot, context?.runAsUser, context?.fsGroup]),
+      [
+        [true, undefined, undefined],
+        [true, 65532, 65532],
+        [true, 65532, 65532],
+      ],
+    );
+    harness.close();
+  });
+
   it('refuses while a member does not serve, and if Pods have the only copy of the data', async () => {
     const harness = await withMembers();
     harness.kubelet.loseNode('node-2');

@@ -3,11 +3,13 @@
  * A ReplicaSet adopts a running Pod that matches its selector and has no owner, without restarting it. If that Pod is
  * lost, it is recreated with the same etcd member name and volume.
  */
+
 import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { withoutDefaultIDs } from '../../../runtime/core/pods/user-ids.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus } from '../../cluster/status.ts';
 
@@ -28,7 +30,7 @@ const withOriginalSecret =
 
 const buildReplicaSet = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
   const { name = '', namespace } = metadata;
-  const template = spec.template.spec;
+  const template = withoutDefaultIDs(spec.template.spec, pod.spec);
   const annotations = Object.entries(pod.metadata?.annotations ?? {}).filter(isNeeded);
   const matchLabels = { [LABELS.cluster]: spec.clusterName, [LABELS.member]: name };
   return {
