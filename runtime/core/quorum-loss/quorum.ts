@@ -14,7 +14,7 @@ import {
 } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
-import { allPods, allVolumes, checkMemberSpecs, hasLostData } from '../pods/member-predicates.ts';
+import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
 import { lostWithOldMembers } from './old-members.ts';
@@ -91,6 +91,8 @@ export const refusedToStart = (s: ClusterState): Step | undefined =>
  * tens of seconds.
  */
 const RESTART_GRACE_MS = 60_000;
+/** Added while a majority is running, because restarted members find each other only once DNS caches have expired. */
+const DNS_GRACE_MS = 60_000;
 
 const QUORUM_MAY_RETURN = 'a majority still has its data and may serve again by itself';
 
@@ -104,8 +106,13 @@ const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
  */
 const mayRegainQuorum = (s: ClusterState, voters: number): boolean => {
   const since = s.quorum?.status.loss?.since;
-  if (since !== undefined && s.observed.now - Date.parse(since) >= RESTART_GRACE_MS) return false;
-  return s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot)).length >= majority(voters);
+  const intact = s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
+  // A member that has not been verified since it started has not had a leader yet.
+  const running = intact.flatMap(({ pod }) => (pod?.container.state === 'running' && !pod.deleting ? [pod] : []));
+  const isReconnecting = running.length >= majority(voters) && !running.every(isVerifiedStart);
+  const graceMs = RESTART_GRACE_MS + (isReconnecting ? DNS_GRACE_MS : 0);
+  if (since !== undefined && s.observed.now - Date.parse(since) >= graceMs) return false;
+  return intact.length >= majority(voters);
 };
 
 /** Copied volumes never regain quorum by themselves, so a recovery is offered immediately. */

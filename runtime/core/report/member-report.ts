@@ -106,17 +106,31 @@ const exitReport = (
 };
 
 /**
- * The kubelet restarts a container immediately the first time and after ten seconds the second time, by which time a
- * new Pod is in DNS.
+ * With its default back-off, the kubelet restarts a container after about 0, 10, 30 and 70 s, so the fourth restart is
+ * the first that is certain to outlast a DNS cache of 30 s. The time covers kubelets with a shorter back-off, and the
+ * count covers a slow image pull.
  */
-const EARLY_RESTARTS = 2;
+const DNS_RESTARTS = 4;
+const DNS_GRACE_MS = 60_000;
 
 /**
- * With peer TLS, members resolve the name of each new peer, but a Pod's DNS record appears only shortly after its etcd
- * starts. New members are therefore often rejected once, which must not be reported as a failure.
+ * With peer TLS, members look up the address of each new peer, but a Pod's DNS record appears only shortly after its
+ * etcd starts, and a cache keeps the first answer. New members are rejected until it expires, which is not a failure.
  */
-const isWaitingForDns = (pod: ObservedPod): boolean =>
-  pod.container.restarts < EARLY_RESTARTS && classifyLastExit(pod, true)?.reason === 'PeersNotReached';
+const isWaitingForDns = (s: ClusterState, pod: ObservedPod): boolean =>
+  classifyLastExit(pod, true)?.reason === 'PeersNotReached' &&
+  (pod.container.restarts < DNS_RESTARTS || s.observed.now - (pod.scheduledAt ?? pod.createdAt) < DNS_GRACE_MS);
+
+/** Without its write-ahead log, etcd exits well within this time. */
+const OPENS_LOG_WITHIN_MS = 5_000;
+
+/**
+ * Whether the running etcd has got past the error of its last exit. A failed join and an empty volume give the same
+ * error, and Kubernetes reports it for as long as the next container runs, so it would later look like lost data.
+ */
+const hasJoinedSinceExit = (s: ClusterState, pod: ObservedPod): boolean =>
+  classifyLastExit(pod, false)?.reason === 'WipedOrWalGone' &&
+  (pod.etcd.known || s.observed.now - (pod.container.startedAt ?? s.observed.now) > OPENS_LOG_WITHIN_MS);
 
 /** Why a container other than etcd keeps the Pod unready, or undefined while it may still be starting. */
 const otherContainerFailure = (
@@ -212,7 +226,8 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   if (isVerifiedStart(pod) && !pod.etcd.known && !pod.ready) {
     return report(phase, 'NotAnswering', `etcd is running in Pod ${pod.name} but does not respond`, true);
   }
-  if (phase === 'Provisioning' && container.state !== 'running' && isWaitingForDns(pod)) {
+  const isPastExit = container.state === 'running' && hasJoinedSinceExit(s, pod);
+  if (phase === 'Provisioning' && !isPastExit && isWaitingForDns(s, pod)) {
     return report(
       phase,
       'Starting',
@@ -222,7 +237,7 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   const exited =
     container.state !== 'running'
       ? exitReport(slot, phase, pod, `exited with code ${container.lastExit?.code}`)
-      : container.restarts > 2 && !pod.ready
+      : container.restarts > 2 && !pod.ready && !isPastExit
         ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
         : undefined;
   if (exited !== undefined) return exited;
@@ -368,7 +383,9 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (entry.known && entry.value?.isLearner === true && pod?.container.state === 'running') {
     return report('Learner', 'Learner', 'catching up with the leader');
   }
-  return startingReport(s, slot, s.clusterID !== undefined && joined);
+  // A learner that has not published its name has never started, whatever phase was written for its slot before.
+  const isJoining = entry.known && entry.value?.isLearner === true && entry.value.name === '';
+  return startingReport(s, slot, s.clusterID !== undefined && joined && !isJoining);
 };
 
 const PROBLEM_REASONS = new Set<string>([

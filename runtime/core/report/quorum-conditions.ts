@@ -9,7 +9,7 @@ import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
-import { majority } from '../cluster/state.ts';
+import { isHealthyVoter, majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
@@ -42,7 +42,10 @@ const available = (state: State): ConditionValue => {
     // With mutual TLS, the members may be rejecting only the controller's certificate.
     return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
   }
-  if (s.clusterID !== undefined && serving > 0 && serving >= majority(voters)) {
+  // A second member votes as soon as it is promoted, which is a moment before its Pod is ready.
+  const isPromoting = s.quorum?.status.operation?.kind === 'AddMember' && phase !== 'Degraded';
+  const voting = isPromoting ? s.occupied.filter((slot) => slot.serving || isHealthyVoter(slot)).length : serving;
+  if (s.clusterID !== undefined && serving > 0 && voting >= majority(voters)) {
     const isResizing = membershipChange !== undefined && !isReconciled && phase !== 'Degraded';
     return {
       status: 'True',

@@ -57,6 +57,11 @@ export const rollOut: Rule<Listed> = {
     if (isMigrating(s, spec.version)) {
       return wait('RollingOut', `etcd has not finished the upgrade to ${minorOf(runs)} yet`, STARTING_RECHECK_MS);
     }
+    // While DNS caches hold a restarted member's old address, it may reach the former leader but not the new one.
+    const cutOff = s.occupied.find(({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== s.leaderID);
+    if (cutOff !== undefined) {
+      return wait('RollingOut', `${cutOff.member.name} does not follow the current leader yet`, STARTING_RECHECK_MS);
+    }
     // After a switch to in-memory storage, the next Pod would not mount the volume.
     if (!slot.volatile && !slot.memory) {
       const why = hasOutdatedTrust(s, slot)
