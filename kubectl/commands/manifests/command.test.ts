@@ -70,8 +70,8 @@ describe('kubectl etcd manifests', () => {
     const [assigned] = harness.pods;
     assert.ok(assigned?.spec);
     const securityContext = { runAsNonRoot: true, fsGroup: 1_000_680_000 };
-    harness.store.put(resources.pods, { ...assigned, spec: { ...assigned.spec, securityContext } });
-    const found = (await printReplicaSets(harness)).map(({ spec }) => spec?.template.spec?.securityContext);
+    harness.store.put(resources.pods, { ...assigned, spec: { ...assigned.spec, securityContext } } as never);
+    const found = (await printReplicaSets(harness)).map(({ spec }) => spec?.template?.spec?.securityContext);
     assert.deepEqual(
       found.map((context) => [context?.runAsNonRoot, context?.runAsUser, context?.fsGroup]),
       [

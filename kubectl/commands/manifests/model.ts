@@ -9,7 +9,7 @@ import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { withoutDefaultIDs } from '../../../runtime/core/pods/user-ids.ts';
+import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus } from '../../cluster/status.ts';
 

@@ -1,7 +1,7 @@
 /** Implements `--platform-user-ids`. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { withoutDefaultIDs } from '../../core/pods/user-ids.ts';
+import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { type Kube, type KubeObject, type Resource, resources } from '../../ports/kube.ts';
 
 const adapt = <T extends KubeObject>({ kind }: Resource<T>, object: T): T => {

@@ -1,6 +1,6 @@
 /** The user and group IDs of the operator's Pods, and their removal for platforms that assign IDs themselves. */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { NON_ROOT_ID } from '../../../api/names.ts';
+import { NON_ROOT_ID } from './names.ts';
 
 type Secured = Pick<PodSpec, 'securityContext'>;
 
