@@ -81,6 +81,7 @@ export interface KubernetesType {
 const KUBERNETES: Record<string, KubernetesType> = {
   'EtcdCluster.spec.affinity': { module: 'core/v1', type: 'Affinity' },
   'EtcdCluster.spec.resources': { module: 'core/v1', type: 'ResourceRequirements' },
+  'EtcdCluster.spec.helperPods.resources': { module: 'core/v1', type: 'ResourceRequirements' },
   'EtcdCluster.spec.tolerations': { module: 'core/v1', type: 'Toleration', array: true },
   'EtcdCluster.spec.topologySpreadConstraints': { module: 'core/v1', type: 'TopologySpreadConstraint', array: true },
   'EtcdCluster.spec.imagePullSecrets': { module: 'core/v1', type: 'LocalObjectReference', array: true },
@@ -88,6 +89,9 @@ const KUBERNETES: Record<string, KubernetesType> = {
   'EtcdPolicy.spec.match.namespaces': { module: 'meta/v1', type: 'LabelSelector' },
   'EtcdMember.spec.template.metadata': { module: 'meta/v1', type: 'ObjectMeta' },
   'EtcdMember.spec.template.spec': { module: 'core/v1', type: 'PodSpec' },
+  'EtcdMember.spec.helperPods.resources': { module: 'core/v1', type: 'ResourceRequirements' },
+  'EtcdMember.spec.helperTemplate.metadata': { module: 'meta/v1', type: 'ObjectMeta' },
+  'EtcdMember.spec.helperTemplate.spec': { module: 'core/v1', type: 'PodSpec', partial: true },
   'EtcdMember.spec.volumeClaimTemplate.metadata': { module: 'meta/v1', type: 'ObjectMeta' },
   'EtcdMember.spec.volumeClaimTemplate.spec': { module: 'core/v1', type: 'PersistentVolumeClaimSpec' },
 };

@@ -603,6 +603,76 @@ spec:
                         minimum: 0
                         pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
                         description: A quantity such as 500m or 1Gi.
+                helperPods:
+                  type: object
+                  description: >-
+                    Settings for the Pods that take, test, restore and download snapshots, recover the cluster or run
+                    etcdctl. They inherit the members' placement, pull Secrets and metadata. Changes restart no member.
+                  properties:
+                    resources:
+                      type: object
+                      description: >-
+                        Compute resources of their containers. Omitted values are derived from spec.resources.
+                        Containers that run etcd keep the members' memory limit.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            !has(self.limits) || !has(self.requests) ||
+                            ['cpu', 'memory', 'ephemeral-storage'].all(name, !(name in self.requests) || !(name in self.limits) ||
+                            quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)
+                          message: >-
+                            spec.helperPods.resources.requests must not exceed spec.helperPods.resources.limits for the same
+                            resource; lower the request or raise the limit
+                      properties:
+                        requests:
+                          type: object
+                          maxProperties: 16
+                          description: Resource requests of each container.
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            maxLength: 32
+                            minimum: 0
+                            pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                            description: A quantity such as 500m or 1Gi.
+                        limits:
+                          type: object
+                          maxProperties: 16
+                          description: Resource limits of each container.
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            maxLength: 32
+                            minimum: 0
+                            pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                            description: A quantity such as 500m or 1Gi.
+                    proofVolume:
+                      type: object
+                      description: >-
+                        The temporary volume of a restore test, which holds the decrypted data. By default it has the
+                        members' StorageClass, or is an emptyDir if the members are in memory or their class has
+                        reclaimPolicy Retain.
+                      x-kubernetes-validations:
+                        - rule: '!has(self.emptyDir) || !self.emptyDir || !has(self.storageClassName)'
+                          message: >-
+                            spec.helperPods.proofVolume.emptyDir and spec.helperPods.proofVolume.storageClassName are
+                            mutually exclusive; remove one of them
+                      properties:
+                        emptyDir:
+                          type: boolean
+                          description: Use the node's ephemeral storage instead of a PersistentVolumeClaim.
+                        storageClassName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: >-
+                            StorageClass of the volume. If its reclaimPolicy is Retain, an emptyDir is used instead, so
+                            that no decrypted data is left behind.
+                        minSize:
+                          x-kubernetes-int-or-string: true
+                          maxLength: 32
+                          minimum: 0
+                          pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                          description: >-
+                            Minimum size, for storage that rejects small volumes. The volume is always large enough for
+                            two copies of the snapshot.
                 affinity:
                   type: object
                   description: >-

@@ -604,6 +604,36 @@ export interface EtcdClusterStorage {
   retainFor?: string;
 }
 /**
+ * The temporary volume of a restore test, which holds the decrypted data. By default it has the members' StorageClass, or is an emptyDir if the members are in memory or their class has reclaimPolicy Retain.
+ */
+export interface EtcdClusterHelperPodsProofVolume {
+  /**
+   * Use the node's ephemeral storage instead of a PersistentVolumeClaim.
+   */
+  emptyDir?: boolean;
+  /**
+   * StorageClass of the volume. If its reclaimPolicy is Retain, an emptyDir is used instead, so that no decrypted data is left behind.
+   */
+  storageClassName?: string;
+  /**
+   * Minimum size, for storage that rejects small volumes. The volume is always large enough for two copies of the snapshot.
+   */
+  minSize?: number | string;
+}
+/**
+ * Settings for the Pods that take, test, restore and download snapshots, recover the cluster or run etcdctl. They inherit the members' placement, pull Secrets and metadata. Changes restart no member.
+ */
+export interface EtcdClusterHelperPods {
+  /**
+   * Compute resources of their containers. Omitted values are derived from spec.resources. Containers that run etcd keep the members' memory limit.
+   */
+  resources?: ResourceRequirements;
+  /**
+   * The temporary volume of a restore test, which holds the decrypted data. By default it has the members' StorageClass, or is an emptyDir if the members are in memory or their class has reclaimPolicy Retain.
+   */
+  proofVolume?: EtcdClusterHelperPodsProofVolume;
+}
+/**
  * Labels and annotations to add to every object created for the cluster. Keys under etcd-operator.cozystack.io and keys that the operator sets itself are ignored.
  */
 export interface EtcdClusterAdditionalMetadata {
@@ -1235,6 +1265,10 @@ export interface EtcdClusterSpec {
    * Compute resources of each member's etcd container. Defaults to requests of 100m CPU and 128Mi memory, with no limits.
    */
   resources?: ResourceRequirements;
+  /**
+   * Settings for the Pods that take, test, restore and download snapshots, recover the cluster or run etcdctl. They inherit the members' placement, pull Secrets and metadata. Changes restart no member.
+   */
+  helperPods?: EtcdClusterHelperPods;
   /**
    * Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
    */

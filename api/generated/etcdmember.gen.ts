@@ -1,7 +1,7 @@
 // Generated from runtime/crds/etcdmember.yaml by npm run generate. Change that file, not this one.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import type { PersistentVolumeClaimSpec, PodSpec } from 'kubernetes-types/core/v1.js';
+import type { PersistentVolumeClaimSpec, PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.js';
 
 /**
  * Empty for a PersistentVolumeClaim. Memory for a tmpfs, which is lost with its Pod.
@@ -164,6 +164,49 @@ export interface EtcdMemberVolumeClaimTemplate {
    */
   spec: PersistentVolumeClaimSpec;
 }
+/**
+ * The temporary volume of a restore test.
+ */
+export interface EtcdMemberHelperPodsProofVolume {
+  /**
+   * Whether to use the node's ephemeral storage.
+   */
+  emptyDir?: boolean;
+  /**
+   * StorageClass of the volume.
+   */
+  storageClassName?: string;
+  /**
+   * Minimum size of the volume.
+   */
+  minSize?: number | string;
+}
+/**
+ * The EtcdCluster's spec.helperPods with policy defaults applied.
+ */
+export interface EtcdMemberHelperPods {
+  /**
+   * Compute resources of the containers.
+   */
+  resources?: ResourceRequirements;
+  /**
+   * The temporary volume of a restore test.
+   */
+  proofVolume?: EtcdMemberHelperPodsProofVolume;
+}
+/**
+ * Settings of helper Pods after the HelperPod patches of policies. If unset, they are taken from template.
+ */
+export interface EtcdMemberHelperTemplate {
+  /**
+   * Labels and annotations in addition to those of template.
+   */
+  metadata: ObjectMeta;
+  /**
+   * The PodSpec fields that all helper Pods share.
+   */
+  spec: Partial<PodSpec>;
+}
 export interface EtcdMemberResourceRef {
   /**
    * API version of the object.
@@ -214,6 +257,14 @@ export interface EtcdMemberSpec {
    * Template for the member's PersistentVolumeClaim. Unset for in-memory storage.
    */
   volumeClaimTemplate?: EtcdMemberVolumeClaimTemplate;
+  /**
+   * The EtcdCluster's spec.helperPods with policy defaults applied.
+   */
+  helperPods?: EtcdMemberHelperPods;
+  /**
+   * Settings of helper Pods after the HelperPod patches of policies. If unset, they are taken from template.
+   */
+  helperTemplate?: EtcdMemberHelperTemplate;
   /**
    * Pod, volume and Jobs of the current incarnation, for crossplane resource trace. The controller records them before creating them.
    */

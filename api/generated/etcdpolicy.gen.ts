@@ -12,9 +12,9 @@ export type EtcdPolicyMode = 'Audit' | 'Enforce';
  */
 export type EtcdPolicyExisting = 'Keep' | 'Change';
 /**
- * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. The other kinds are objects that the operator creates from it.
+ * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. HelperPod means the metadata and Pod-level settings of snapshot, restore and other helper Pods. The other kinds are objects that the operator creates from it.
  */
-export type EtcdPolicyPatchTarget = 'EtcdCluster' | 'EtcdMember' | 'Service' | 'EtcdSnapshotSchedule';
+export type EtcdPolicyPatchTarget = 'EtcdCluster' | 'EtcdMember' | 'Service' | 'EtcdSnapshotSchedule' | 'HelperPod';
 /**
  * Operation to perform.
  */
@@ -159,7 +159,7 @@ export interface EtcdPolicyPatchOperation {
 }
 export interface EtcdPolicyPatch {
   /**
-   * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. The other kinds are objects that the operator creates from it.
+   * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. HelperPod means the metadata and Pod-level settings of snapshot, restore and other helper Pods. The other kinds are objects that the operator creates from it.
    */
   target: EtcdPolicyPatchTarget;
   /**

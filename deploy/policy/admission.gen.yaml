@@ -55,29 +55,36 @@ spec:
         + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
+        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
+        []"
     - name: memory
       expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in ([variables.was.?resources.?requests.?memory, variables.was.?resources.?limits.?memory].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
+        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
+        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
+        []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu,
-        variables.now.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in ([variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
+        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
+        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
+        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
+        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
-      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?storage.?storageClassName].filter(field, field.hasValue()).map(field,
+      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
+        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
         string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
@@ -343,29 +350,36 @@ spec:
         + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
+        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
+        []"
     - name: memory
       expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in ([variables.was.?resources.?requests.?memory, variables.was.?resources.?limits.?memory].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
+        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
+        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
+        []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu,
-        variables.now.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in ([variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
+        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
+        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
+        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
+        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
-      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?storage.?storageClassName].filter(field, field.hasValue()).map(field,
+      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
+        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
         string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&

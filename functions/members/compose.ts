@@ -175,7 +175,7 @@ const memberSpec = (
     ...memberOptions(cluster, rendering),
     ...memberTls(cluster),
     template: memberTemplate(cluster, name, imageRepository, rendering),
-    ...omitUndefined({ volumeClaimTemplate: volumeClaimTemplate(cluster, name) }),
+    ...omitUndefined({ volumeClaimTemplate: volumeClaimTemplate(cluster, name), helperPods: cluster.spec.helperPods }),
   };
 };
 

@@ -25,7 +25,14 @@ export type EffectiveSpec = {
  * Fields that come entirely from either the user or a policy. Merging a user's Secret with a policy's issuer, for
  * example, would give the cluster two certificates for one purpose.
  */
-export const ATOMIC_FIELDS = ['tls.client', 'tls.peer', 'affinity', 'backup.destination'];
+export const ATOMIC_FIELDS = [
+  'tls.client',
+  'tls.peer',
+  'affinity',
+  'backup.destination',
+  'helperPods.resources',
+  'helperPods.proofVolume',
+];
 
 /**
  * Fields that only the user controls. `kubectl scale` and autoscalers read back the `replicas` that they wrote, and the

@@ -113,6 +113,16 @@ const affinityNamespaces: Values = (spec) => {
   return terms.map((list) => flatten(`${list}.map(term, ${namespaces})`)).join(' + ');
 };
 
+/** The requests and limits for one resource, of the members and of helper Pods. */
+const amountsOf =
+  (resource: string): Values =>
+  (spec) =>
+    presentValues(
+      ...['resources', 'helperPods.?resources'].flatMap((field) =>
+        ['requests', 'limits'].map((part) => `${spec}.?${field}.?${part}.?${resource}`),
+      ),
+    );
+
 export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   versions: { field: 'spec.version', allows: 'versions', values: cluster((spec) => presentValues(`${spec}.?version`)) },
   replicas: {
@@ -127,24 +137,24 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   storageSize: {
     field: 'spec.storage.size',
     allows: 'quantity',
-    values: cluster((spec) => presentValues(`${spec}.?storage.?size`)),
+    values: cluster((spec) => presentValues(`${spec}.?storage.?size`, `${spec}.?helperPods.?proofVolume.?minSize`)),
   },
   memory: {
     field: 'spec.resources memory',
     allows: 'quantity',
-    values: cluster((spec) =>
-      presentValues(`${spec}.?resources.?requests.?memory`, `${spec}.?resources.?limits.?memory`),
-    ),
+    values: cluster(amountsOf('memory')),
   },
   cpu: {
     field: 'spec.resources cpu',
     allows: 'quantity',
-    values: cluster((spec) => presentValues(`${spec}.?resources.?requests.?cpu`, `${spec}.?resources.?limits.?cpu`)),
+    values: cluster(amountsOf('cpu')),
   },
   storageClasses: {
     field: 'spec.storage.storageClassName',
     allows: 'patterns',
-    values: cluster((spec) => presentValues(`${spec}.?storage.?storageClassName`)),
+    values: cluster((spec) =>
+      presentValues(`${spec}.?storage.?storageClassName`, `${spec}.?helperPods.?proofVolume.?storageClassName`),
+    ),
   },
   imageRepositories: {
     field: 'spec.image.repository',

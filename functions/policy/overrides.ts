@@ -43,7 +43,9 @@ const withResources = (
 };
 
 /** Fields that patches must not change, because the operator needs them to find its objects or etcd its data. */
-const PROTECTED: { readonly [Kind in Exclude<EtcdPolicyPatchTarget, 'EtcdCluster'>]: ProtectedFields<object> } = {
+const PROTECTED: {
+  readonly [Kind in Exclude<EtcdPolicyPatchTarget, 'EtcdCluster' | 'HelperPod'>]: ProtectedFields<object>;
+} = {
   EtcdMember: {
     'spec fields other than template': (object) => ({ ...asRecord(asRecord(object).spec), template: undefined }),
     "the operator's Pod labels": (object) =>

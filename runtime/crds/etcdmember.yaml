@@ -226,6 +226,33 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       description: The PersistentVolumeClaimSpec.
+                helperPods:
+                  type: object
+                  description: The EtcdCluster's spec.helperPods with policy defaults applied.
+                  properties:
+                    resources: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Compute resources of the containers.}
+                    proofVolume:
+                      type: object
+                      description: The temporary volume of a restore test.
+                      properties:
+                        emptyDir: {type: boolean, description: Whether to use the node's ephemeral storage.}
+                        storageClassName: {type: string, maxLength: 253, description: StorageClass of the volume.}
+                        minSize: {x-kubernetes-int-or-string: true, description: Minimum size of the volume.}
+                helperTemplate:
+                  type: object
+                  description: >-
+                    Settings of helper Pods after the HelperPod patches of policies. If unset, they are taken from
+                    template.
+                  required: [metadata, spec]
+                  properties:
+                    metadata:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      description: Labels and annotations in addition to those of template.
+                    spec:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      description: The PodSpec fields that all helper Pods share.
                 resourceRefs:
                   type: array
                   maxItems: 32

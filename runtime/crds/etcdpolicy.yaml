@@ -213,6 +213,34 @@ spec:
                       properties:
                         requests: {type: object, maxProperties: 16, description: Resource requests of each member., additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
                         limits: {type: object, maxProperties: 16, description: 'Resource limits of each member. With storage.medium Memory, the operator adds storage.size to the memory limit, because the data counts as memory usage.', additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
+                    helperPods:
+                      type: object
+                      description: Settings for the Pods that take, test, restore and download snapshots, recover the cluster or run etcdctl. They inherit the members' placement, pull Secrets and metadata. Changes restart no member.
+                      properties:
+                        resources:
+                          type: object
+                          description: Compute resources of their containers. Omitted values are derived from spec.resources. Containers that run etcd keep the members' memory limit.
+                          x-kubernetes-validations:
+                            - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory', 'ephemeral-storage'].all(name, !(name in self.requests) || !(name in self.limits) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)"
+                              message: spec.defaults.helperPods.resources.requests must not exceed spec.defaults.helperPods.resources.limits for the same resource; lower the request or raise the limit
+                          properties:
+                            requests: {type: object, maxProperties: 16, description: Resource requests of each container., additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
+                            limits: {type: object, maxProperties: 16, description: Resource limits of each container., additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
+                        proofVolume:
+                          type: object
+                          description: The temporary volume of a restore test, which holds the decrypted data. By default it has the members' StorageClass, or is an emptyDir if the members are in memory or their class has reclaimPolicy Retain.
+                          x-kubernetes-validations:
+                            - rule: '!has(self.emptyDir) || !self.emptyDir || !has(self.storageClassName)'
+                              message: spec.defaults.helperPods.proofVolume.emptyDir and spec.defaults.helperPods.proofVolume.storageClassName are mutually exclusive; remove one of them
+                          properties:
+                            emptyDir: {type: boolean, description: Use the node's ephemeral storage instead of a PersistentVolumeClaim.}
+                            storageClassName: {type: string, minLength: 1, maxLength: 253, description: 'StorageClass of the volume. If its reclaimPolicy is Retain, an emptyDir is used instead, so that no decrypted data is left behind.'}
+                            minSize:
+                              x-kubernetes-int-or-string: true
+                              maxLength: 32
+                              minimum: 0
+                              pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                              description: Minimum size, for storage that rejects small volumes. The volume is always large enough for two copies of the snapshot.
                     affinity:
                       type: object
                       description: Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
@@ -547,10 +575,11 @@ spec:
                     properties:
                       target:
                         type: string
-                        enum: [EtcdCluster, EtcdMember, Service, EtcdSnapshotSchedule]
+                        enum: [EtcdCluster, EtcdMember, Service, EtcdSnapshotSchedule, HelperPod]
                         description: >-
                           Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not
-                          modified. The other kinds are objects that the operator creates from it.
+                          modified. HelperPod means the metadata and Pod-level settings of snapshot, restore and other
+                          helper Pods. The other kinds are objects that the operator creates from it.
                       operations:
                         type: array
                         minItems: 1
