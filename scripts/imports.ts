@@ -66,6 +66,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'lazy.ts',
     'cli',
     'access',
+    'files',
     'advice',
     'simulate',
     'cluster',
@@ -83,7 +84,8 @@ const ISOLAZYD: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * Plugin modules that must be loaded lazily, with the additional paths that they may import. `simulate` dry-runs an edit with the
- * operator's own rules, which are more code than all other commands together. `browser` runs in the web page.
+ * operator's own rules, which are more code than all other commands together. Three modules in `files` load the YAML library.
+ * `browser` runs in the web page.
  */
 const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
@@ -94,6 +96,9 @@ const LAZY: Readonly<Record<string, readonly string[]>> = {
     'runtime/core/successors.ts',
     'runtime/agent/verified-database.ts',
   ],
+  'kubectl/files/parse.ts': [],
+  'kubectl/files/print.ts': [],
+  'kubectl/files/yaml-document.ts': [],
   'kubectl/commands/ui/assets.ts': [],
   'kubectl/commands/ui/browser/': [],
 };

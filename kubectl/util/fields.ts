@@ -18,6 +18,24 @@ const isEmpty = (value: unknown): boolean =>
   value === '' ||
   (typeof value === 'object' && Object.values(value).every(isEmpty));
 
+/** A copy without null fields, which the API server treats as unset. */
+export const withoutNulls = <T>(value: T): T => {
+  if (isList(value)) return value.map(withoutNulls) as T;
+  if (!isRecord(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, inner]) => (inner === null ? [] : [[key, withoutNulls(inner)]])),
+  ) as T;
+};
+
+const TYPE_NAMES = new Map<unknown, string>([
+  [isRecord, 'a map'],
+  [isList, 'a list'],
+  [isString, 'a string in quotes'],
+  [isNumber, 'a number without quotes'],
+  [isBoolean, 'true or false without quotes'],
+  [isQuantity, 'a quantity such as 8Gi'],
+]);
+
 export type Fields = {
   /** The value at a path such as `spec.replicas`. Undefined if it is absent, empty or of another type. */
   take<T>(path: string, is: (value: unknown) => value is T): T | undefined;
@@ -28,27 +46,31 @@ export type Fields = {
    * requested is reported as one path.
    */
   rest(): readonly string[];
+  /** Describes the type that {@link Fields.take} last expected at a path. */
+  expected(path: string): string | undefined;
 };
 
 export const trackFields = (manifest: unknown): Fields => {
-  const requested = new Set<string>();
+  const requested = new Map<string, unknown>();
   const taken = new Set<string>();
   const valueAt = (path: string): unknown =>
     path.split('.').reduce<unknown>((value, key) => (isRecord(value) ? value[key] : undefined), manifest);
   const untakenPaths = (value: unknown, path: string): string[] => {
     if (taken.has(path) || isEmpty(value)) return [];
-    if (!isRecord(value) || !(path === '' || [...requested].some((one) => one.startsWith(`${path}.`)))) return [path];
+    if (!isRecord(value) || !(path === '' || [...requested.keys()].some((one) => one.startsWith(`${path}.`))))
+      return [path];
     return Object.entries(value).flatMap(([key, part]) => untakenPaths(part, path === '' ? key : `${path}.${key}`));
   };
   return {
     take: (path, is) => {
-      requested.add(path);
+      requested.set(path, is);
       const value = valueAt(path);
       if (isEmpty(value) || !is(value)) return undefined;
       taken.add(path);
       return value;
     },
     has: (path) => valueAt(path) !== undefined,
+    expected: (path) => TYPE_NAMES.get(requested.get(path)),
     rest: () => untakenPaths(manifest, ''),
   };
 };

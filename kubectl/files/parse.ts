@@ -1,0 +1,133 @@
+/**
+ * Parses manifests and kubeconfigs as kubectl does, so that a check sees the values that the API server will get.
+ * test/contract/kubectl-files.test.ts compares the results with those of kubectl.
+ */
+import { isRecord } from '../util/fields.ts';
+import { FileError, formatPlace, type TextFile } from './read.ts';
+import {
+  createAliasBudget,
+  createLineFinder,
+  type Excerpt,
+  lineAt,
+  MAX_DEPTH,
+  type Path,
+  parseYamlDocument,
+  TOO_DEEP,
+} from './yaml-document.ts';
+
+export type LoadedObject = {
+  readonly value: Readonly<Record<string, unknown>>;
+  /** `file:line` of a field, or of the object if the path is empty. */
+  place(path?: Path): string;
+};
+
+type Document = { readonly value: unknown; readonly excerpt: Excerpt };
+
+/** A next-line character (U+0085) also ends a line for go-yaml, but is an ordinary character in JSON. */
+const withYamlLineBreaks = ({ name, text }: TextFile): TextFile => ({
+  name,
+  text: text.replaceAll(/\r\n?|\u0085/g, '\n'),
+});
+
+/** The offset after the bracket that closes the JSON object at `start`. */
+const findJsonEnd = (file: TextFile, start: number): number | undefined => {
+  const { text } = file;
+  let depth = 0;
+  let isInString = false;
+  for (let at = start; at < text.length; at++) {
+    const character = text[at];
+    if (character === '"') isInString = !isInString;
+    else if (isInString) at += character === '\\' ? 1 : 0;
+    else if (character === '{' || character === '[') depth++;
+    else if ((character === '}' || character === ']') && --depth === 0) return at + 1;
+    if (depth > MAX_DEPTH) throw new FileError(file.name, lineAt(file, at), TOO_DEEP);
+  }
+  return undefined;
+};
+
+/** Parses the JSON objects at the start of a file. `rest` is the offset of whatever follows them. */
+const parseJsonStream = (file: TextFile): { readonly documents: Document[]; readonly rest: number } => {
+  const documents: Document[] = [];
+  const opening = /\s*\{/y;
+  let rest = 0;
+  while (opening.test(file.text)) {
+    const start = opening.lastIndex - 1;
+    const end = findJsonEnd(file, start);
+    if (end === undefined) break;
+    try {
+      documents.push({ value: JSON.parse(file.text.slice(start, end)), excerpt: { file, start, end } });
+    } catch {
+      break;
+    }
+    rest = end;
+    opening.lastIndex = end;
+  }
+  return { documents, rest };
+};
+
+/** Like kubectl, splits at every line that starts with `---` before parsing, so anchors end with their document. */
+const splitYamlStream = (file: TextFile, from: number): Excerpt[] => {
+  const excerpts: Excerpt[] = [];
+  let start = from;
+  for (const { 0: line, index } of file.text.matchAll(/(?<=^|\n)---[^\n]*\n?/g)) {
+    if (!/^---\s*(#|$)/.test(line))
+      throw new FileError(file.name, lineAt(file, index), 'invalid YAML. Write "---" on a line of its own.');
+    excerpts.push({ file, start, end: index });
+    start = index + line.length;
+  }
+  return [...excerpts, { file, start, end: file.text.length }];
+};
+
+const parseDocuments = (file: TextFile): Document[] => {
+  const { documents, rest } = parseJsonStream(file);
+  const next = file.text.slice(rest).search(/\S/);
+  if (next < 0) return documents;
+  // A YAML stream may start with a document that happens to be JSON, but not with two.
+  if (documents.length > 1) {
+    const advice = 'Check the quotes, commas and brackets of the object that starts here.';
+    throw new FileError(file.name, lineAt(file, rest + next), `invalid JSON. ${advice}`);
+  }
+  const yaml = withYamlLineBreaks(file);
+  const from = withYamlLineBreaks({ ...file, text: file.text.slice(0, rest) }).text.length;
+  const budget = createAliasBudget();
+  return [
+    ...documents,
+    ...splitYamlStream(yaml, from).map((excerpt) => ({ value: parseYamlDocument(excerpt, budget), excerpt })),
+  ];
+};
+
+type Located = { readonly value: LoadedObject['value']; readonly path: Path };
+
+/** Any object with `items` is a list. The items of a typed list, such as EtcdClusterList, may omit their type. */
+const flattenLists = (value: unknown, path: Path): Located[] => {
+  if (Array.isArray(value)) return value.flatMap((item, index) => flattenLists(item, [...path, index]));
+  if (!isRecord(value)) return [];
+  const { apiVersion, kind, items } = value;
+  if (items === null) return [];
+  if (!Array.isArray(items)) return [{ value, path }];
+  const withType = (item: unknown): unknown =>
+    isRecord(item) && !item.kind && !item.apiVersion && typeof kind === 'string'
+      ? { ...item, apiVersion, kind: kind.replace(/List$/, '') }
+      : item;
+  return flattenLists(items.map(withType), [...path, 'items']);
+};
+
+/** The objects in a file of YAML documents or JSON objects. Throws a {@link FileError} if it is neither. */
+export const parseObjects = (file: TextFile): LoadedObject[] =>
+  parseDocuments(file).flatMap(({ value: document, excerpt }) => {
+    const findLine = createLineFinder(excerpt);
+    return flattenLists(document, []).map(({ value, path }) => ({
+      value,
+      place: (field: Path = []) => formatPlace(file.name, findLine([...path, ...field])),
+    }));
+  });
+
+/** Parses a kubeconfig, of which kubectl reads only the first document, even if that is empty. */
+export const parseFirstDocument = (source: TextFile): unknown => {
+  const file = withYamlLineBreaks(source);
+  const content = file.text.search(/^(?![ \t]*(?:#|$)|%)/m);
+  if (content < 0) return null;
+  const length = file.text.slice(content).search(/\n(?:---|\.\.\.)(?:\s|$)/);
+  const end = length < 0 ? file.text.length : content + length + 1;
+  return parseYamlDocument({ file, start: 0, end }, createAliasBudget());
+};

@@ -1,0 +1,32 @@
+/** Prints YAML that kubectl reads back unchanged. */
+import { Document, type Scalar, visit } from 'yaml';
+import { escapeControls, hasControls } from '../util/terminal.ts';
+import { resolveScalar } from './scalars.ts';
+
+/** kubectl reads these as strings, but YAML 1.1 readers such as PyYAML see times, dates and special keys. */
+const YAML_1_1_ONLY = /^(?:[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?|\d{4}-\d\d?-\d\d?(?:[Tt ].*)?|<<|=)$/;
+
+/** Parsers disagree about tabs, and about whitespace at the start of a block scalar or at the end of its lines. */
+const FRAGILE_WHITESPACE = /\t|^\s|[^\S\n]\n|[^\S\n]$|\n\n$/;
+
+const needsQuotes = (text: string): boolean =>
+  resolveScalar(text) !== text ||
+  YAML_1_1_ONLY.test(text) ||
+  FRAGILE_WHITESPACE.test(text) ||
+  // kubectl splits documents at a key with this prefix.
+  text.startsWith('---') ||
+  hasControls(text);
+
+/** One YAML document, ending with a line break. Control characters are escaped, so it is safe to print. */
+export const toYaml = (value: unknown): string => {
+  const document = new Document(value, { aliasDuplicateObjects: false });
+  visit(document, {
+    Scalar: (_, node: Scalar) => {
+      if (typeof node.value !== 'string') return;
+      if (needsQuotes(node.value)) node.type = 'QUOTE_DOUBLE';
+      // kubectl rejects an escaped lone surrogate in YAML, and replaces it in JSON.
+      node.value = node.value.toWellFormed();
+    },
+  });
+  return escapeControls(document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }), 'yaml');
+};

@@ -1,0 +1,60 @@
+/**
+ * Says what to write instead of values that the API server rejects with a type name or a regular expression. It checks
+ * the schema before the CEL rules, so a CRD cannot provide these messages itself.
+ */
+import { quantityToNumber } from '../../api/quantity.ts';
+import { isRecord } from '../util/fields.ts';
+
+export type Mistake = { readonly path: readonly string[]; readonly message: string };
+
+const QUANTITY = /^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$/;
+
+/** Longer values are invalid anyway, and are not quoted in full. */
+const MAX_LENGTH = 32;
+const shown = (value: unknown): string => JSON.stringify(value).slice(0, MAX_LENGTH + 2);
+
+/** What to write instead of a value that is not an integer or a quantity string. Undefined if it is one. */
+export const quantityAdvice = (value: unknown, isCpu = false): string | undefined => {
+  if (typeof value === 'number' && Number.isInteger(value)) return undefined;
+  if (typeof value === 'number' && value > 0) {
+    const millicores = quantityToNumber(`${value}k`);
+    if (!isCpu) return `is ${value}, which has no unit; write a quantity such as ${value}Gi`;
+    const other = Number.isInteger(millicores) ? ` or ${millicores}m` : '';
+    return `is ${value}, but a fraction must be a string; write "${value}"${other}`;
+  }
+  if (typeof value === 'string' && value.length <= MAX_LENGTH && QUANTITY.test(value)) return undefined;
+  const [, amount, prefix, binary] = /^(\d{1,15}(?:\.\d{1,9})?) ?([KMGTPE])(i?)B?$/i.exec(String(value)) ?? [];
+  if (isCpu || amount === undefined || prefix === undefined)
+    return `is ${shown(value)}, which is not a quantity; write a value such as ${isCpu ? '500m or 2' : '512Mi or 8Gi'}`;
+  const unit = prefix.toUpperCase();
+  const decimal = binary ? '' : `, or ${amount}${unit.replace('K', 'k')} for powers of 1000`;
+  return `is ${shown(value)}, which is not a quantity; write ${amount}${unit}i${decimal}`;
+};
+
+const versionAdvice = (value: unknown): string | undefined => {
+  const [whole, release] = /^v?(\d{1,9}\.\d{1,9}\.\d{1,9})/i.exec(String(value)) ?? [];
+  if (typeof value === 'string' && /^\d+\.\d+\.\d+$/.test(value)) return undefined;
+  if (whole !== undefined && typeof value === 'string')
+    return `is ${shown(value)}; write ${release}, without a leading v or a suffix`;
+  return `is ${shown(value)}; write all three numbers of the release, such as 3.6.16`;
+};
+
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecord(value) ? value : {});
+
+/** Checks the spec of an EtcdCluster, or a part of one that is found at `at`. */
+export const findSpecMistakes = (spec: unknown, at: readonly string[] = ['spec']): Mistake[] => {
+  const { version, storage, resources } = fieldsOf(spec);
+  const check = (path: readonly string[], value: unknown, advise: typeof versionAdvice): Mistake[] => {
+    const advice = value === undefined || value === null ? undefined : advise(value);
+    return advice === undefined ? [] : [{ path: [...at, ...path], message: `${[...at, ...path].join('.')} ${advice}` }];
+  };
+  return [
+    ...check(['version'], version, versionAdvice),
+    ...check(['storage', 'size'], fieldsOf(storage).size, quantityAdvice),
+    ...['requests', 'limits'].flatMap((kind) =>
+      Object.entries(fieldsOf(fieldsOf(resources)[kind])).flatMap(([name, amount]) =>
+        check(['resources', kind, name], amount, (value) => quantityAdvice(value, name === 'cpu')),
+      ),
+    ),
+  ];
+};
