@@ -135,6 +135,14 @@ describe('cluster storage', () => {
     assert.equal(storageOf({ 'member-0': resources['member-0']?.resource ?? {} }).class, 'slow');
   });
 
+  test('can be lowered to the smallest volume while an expansion is incomplete, but no further', () => {
+    const observed = withQuorumStatus(rendered(slow), { ...BOOTSTRAPPED, smallestVolumeSize: '2Gi' });
+    assert.equal(storageOf(rendered({ ...slow, size: '2Gi' }, { observed })).size, '2Gi');
+    assert.equal(acceptedCondition({ ...slow, size: '2Gi' }, { observed })?.status, 'True');
+    assert.equal(storageOf(rendered({ ...slow, size: '1Gi' }, { observed })).size, '8Gi');
+    assert.equal(acceptedCondition({ ...slow, size: '1Gi' }, { observed })?.reason, 'StorageKept');
+  });
+
   test('grows with the spec', () => {
     const observed = withQuorumStatus(rendered(slow), BOOTSTRAPPED);
     assert.equal(storageOf(rendered({ ...slow, size: '9Gi' }, { observed })).size, '9Gi');

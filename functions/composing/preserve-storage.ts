@@ -22,11 +22,12 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
   const existing = { ...recordedMedium(request, cluster), ...recordedVolume(request, cluster) };
   // A size meant for another medium does not carry over: 100Gi fits on a volume but not in memory.
   const isOtherMedium = 'medium' in existing && !isCompatible('medium', desired, existing);
+  // An expansion that a volume has not completed can be reverted. Volumes that have grown keep their size.
+  const lowest = { ...existing, size: observedQuorum(request)?.status?.smallestVolumeSize ?? existing.size };
   const changed = (['medium', 'storageClassName', 'size'] as const).filter(
     (field) =>
       field in existing &&
-      (!isCompatible(field, desired, existing) ||
-        (field === 'size' && isOtherMedium && !isEqualSize(desired, existing))),
+      (!isCompatible(field, desired, lowest) || (field === 'size' && isOtherMedium && !isEqualSize(desired, existing))),
   );
   if (changed.length === 0) return undefined;
   const { medium, storageClassName, size, ...rest } = desired;

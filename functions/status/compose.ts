@@ -256,6 +256,7 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...(status.caChange === undefined ? {} : { caChange: status.caChange.phase }),
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
+      smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
       authEnabled: status.authEnabled,
       lastRecovery,
     }),

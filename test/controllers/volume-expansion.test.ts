@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { PersistentVolumeClaimStatus } from 'kubernetes-types/core/v1.js';
-import { resources } from '../../runtime/ports/kube.ts';
+import { ANNOTATIONS } from '../../api/names.ts';
+import { KubeError, resources } from '../../runtime/ports/kube.ts';
 import { withCluster } from './canary.ts';
 import type { Harness } from './harness.ts';
 import { condition } from './tls-scenarios.ts';
@@ -84,5 +85,65 @@ it(
       harness.volumes.map(({ spec }) => spec?.resources?.requests?.storage),
       ['2Gi', '2Gi', '2Gi'],
     );
+  }),
+);
+
+/** Raises the size to 2Gi while the API server rejects expansion, as it does if the StorageClass does not allow it. */
+const failToExpand = async (harness: Harness): Promise<void> => {
+  harness.intercept(async ({ what }, proceed) => {
+    if (what.startsWith('patch persistentvolumeclaims')) throw new KubeError('Forbidden', 'no resize');
+    return await proceed();
+  });
+  harness.edit({ storage: { size: '2Gi' } });
+  await harness.until(
+    (now) => now.etcdCluster?.status?.smallestVolumeSize === '1Gi',
+    'the smallest volume is reported',
+  );
+  await untilReason(harness, 'Degraded', 'VolumeNotGrown');
+};
+
+const revertExpansion = async (harness: Harness): Promise<void> => {
+  harness.edit({ storage: { size: '1Gi' } });
+  await harness.settled();
+  await harness.until((now) => now.quorum?.status?.smallestVolumeSize === undefined, 'no volume is too small');
+  assert.equal(harness.etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted')?.status, 'True');
+  assert.equal(condition(harness, 'Degraded')?.status, 'False');
+  for (const { spec } of harness.members)
+    assert.equal(spec.volumeClaimTemplate?.spec.resources?.requests?.storage, '1Gi');
+};
+
+it(
+  'reverts a rejected expansion without restarting a member',
+  withCluster({ replicas: 3, storage: { size: '1Gi' } }, async (harness) => {
+    const pods = harness.pods.map(({ metadata }) => metadata.uid);
+    await failToExpand(harness);
+    await revertExpansion(harness);
+    assert.deepEqual(
+      harness.pods.map(({ metadata }) => metadata.uid),
+      pods,
+    );
+    assert.deepEqual(
+      harness.volumes.map(({ spec }) => spec?.resources?.requests?.storage),
+      ['1Gi', '1Gi', '1Gi'],
+    );
+  }),
+);
+
+it(
+  'reverts an expansion that no driver performs, and keeps a quota that the data may already use',
+  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+    const quota = (): number =>
+      Number(/quota-backend-bytes: (\d+)/.exec(harness.podOf(0).metadata.annotations?.[ANNOTATIONS.config] ?? '')?.[1]);
+    const first = quota();
+    driverReports(harness, '1Gi');
+    harness.edit({ storage: { size: '2Gi' }, priorityClassName: 'high' });
+    await harness.advance(400_000);
+    assert.equal(condition(harness, 'Stalled')?.reason, 'VolumeNotGrown');
+    const raised = quota();
+    assert.ok(raised > first);
+    await revertExpansion(harness);
+    harness.edit({ priorityClassName: 'higher' });
+    await harness.settled();
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['higher', raised]);
   }),
 );

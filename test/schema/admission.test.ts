@@ -676,6 +676,14 @@ describe('an updated EtcdCluster', () => {
     it(`is accepted with ${what}`, async () => assertAccepted(await change(from, to)));
   }
 
+  it('is accepted with a smaller size only down to the smallest volume of an incomplete expansion', async () => {
+    const status = { clusterID: 'cdf818194e3a8c32', smallestVolumeSize: '2Gi' };
+    const from = { storage: { size: '8Gi' } };
+    assertAccepted(await changeWith(status, from, { storage: { size: '2048Mi' } }));
+    for (const to of [{ storage: { size: '2G' } }, {}])
+      assertRejected(await changeWith(status, from, to), 'spec.storage.size', 'cannot be decreased');
+  });
+
   it('is accepted when Crossplane writes its own fields into the spec', async () => {
     const created = await create({ storage: { storageClassName: 'fast' } });
     const path = `${clusters}/${created.body.metadata.name}`;
@@ -734,6 +742,7 @@ describe('status', () => {
     learners: 0,
     connection: { configMapName: 'etcd-client', secretName: 'etcd-client-tls' },
     certificatesExpireAt: '2026-03-01T00:00:00Z',
+    smallestVolumeSize: '1Gi',
     authEnabled: true,
     lastHandledReconcileAt: 'token',
     conditions: [

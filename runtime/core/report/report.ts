@@ -15,6 +15,7 @@ import { listedOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
+import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';
 import { buildLossStatus } from './loss.ts';
 import { quorumConditions } from './quorum-conditions.ts';
@@ -68,6 +69,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     ...omitUndefined({
       version: runningVersions(s) ?? before.version,
       downgradableTo: preparedMinor(s, quorum),
+      smallestVolumeSize: smallestUnexpandedSize(s),
       leader: phase === 'Paused' ? undefined : leader,
       voters: listMemberNames(s, false) ?? before.voters,
       learners: listMemberNames(s, true) ?? before.learners,
@@ -122,6 +124,7 @@ const detailFields = (status: EtcdQuorumStatus): unknown => ({
   learners: status.learners,
   oldMembers: status.takingOver?.oldMembers.length,
   certificatesExpireAt: status.certificatesExpireAt,
+  smallestVolumeSize: status.smallestVolumeSize,
   clientCA: status.clientCA,
   // An absent list equals an empty one, so that an operator upgrade does not rewrite the status of healthy clusters.
   conditionDetails: status.conditionDetails ?? [],

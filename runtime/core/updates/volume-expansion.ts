@@ -23,6 +23,18 @@ export const volumesToGrow = (s: ClusterState): Step | undefined => {
   return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
 };
 
+/**
+ * The size of the smallest volume that has not reached the size in the spec. The data is known to fit into that size, so
+ * the spec may be lowered to it.
+ */
+export const smallestUnexpandedSize = (s: ClusterState): string | undefined =>
+  s.occupied
+    .flatMap((slot) =>
+      [slot.volume?.requested, slot.volume?.capacity].filter((size) => targetSizeIfSmaller(slot, size) !== undefined),
+    )
+    .filter((size) => size !== undefined)
+    .toSorted(compare)[0];
+
 /** Runs late, so that a StorageClass that does not support expansion does not block other rules. */
 export const growVolumes: Rule<Listed> = { evaluate: volumesToGrow };
 
