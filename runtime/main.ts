@@ -30,7 +30,7 @@ import { createEtcdClientFactory } from './controllers/certificates/client-facto
 import { createConcurrencyLimit } from './controllers/defragmentation/concurrency-limit.ts';
 import { clusterKeyForRequest, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
 import { serveHealth, serveMetrics } from './controllers/manager/endpoints.ts';
-import { readFlags } from './controllers/manager/flags.ts';
+import { readFlags, storeProxyOf } from './controllers/manager/flags.ts';
 import {
   createMetrics,
   updateClusterMetrics,
@@ -136,7 +136,11 @@ const ctx: ReconcileContext = {
   handshake,
   peers,
   agentImage,
-  installation: { etcdRepository: options.etcdRepository, nodeIdentity: options.nodeIdentity },
+  installation: {
+    etcdRepository: options.etcdRepository,
+    nodeIdentity: options.nodeIdentity,
+    storeProxy: storeProxyOf(options),
+  },
   secrets,
   clientFactory: createEtcdClientFactory({ secrets, etcd, read: readTlsSecret }),
   clock,

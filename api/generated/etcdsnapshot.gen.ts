@@ -229,6 +229,14 @@ export interface EtcdSnapshotRetention {
    */
   oldest?: string;
   /**
+   * Size of the deleted snapshots that a versioned bucket keeps as noncurrent versions, until a lifecycle rule expires them.
+   */
+  noncurrentBytes?: number;
+  /**
+   * Number of snapshots that were neither counted nor deleted because their manifest is invalid or the store refused to return it.
+   */
+  unreadable?: number;
+  /**
    * Why some snapshots could not be deleted. Deletion is retried after the next snapshot.
    */
   error?: string;
@@ -340,6 +348,23 @@ export interface EtcdSnapshotProgress {
    */
   time?: string;
 }
+/**
+ * The operator's HTTP proxy at the time the snapshot was stored in a bucket. `kubectl etcd snapshot download` uses it.
+ */
+export interface EtcdSnapshotStoreProxy {
+  /**
+   * URL of the proxy, without credentials.
+   */
+  url: string;
+  /**
+   * Comma-separated domains and CIDRs that are reached directly.
+   */
+  noProxy?: string;
+  /**
+   * Secret with the username and password for the proxy.
+   */
+  secretName?: string;
+}
 export interface EtcdSnapshotCondition {
   /**
    * Ready or Proven.
@@ -426,6 +451,10 @@ export interface EtcdSnapshotStatus {
    * Operator image at the time the snapshot was stored. `kubectl etcd snapshot download` uses it to read the snapshot.
    */
   agentImage?: string;
+  /**
+   * The operator's HTTP proxy at the time the snapshot was stored in a bucket. `kubectl etcd snapshot download` uses it.
+   */
+  storeProxy?: EtcdSnapshotStoreProxy;
   /**
    * The Job that takes the snapshot.
    */

@@ -51,6 +51,15 @@ baseline: Audit
 # nodes can.
 nodeIdentity: false
 
+# The HTTP proxy through which snapshots, restore tests and restores reach buckets.
+storeProxy:
+  # Such as http://proxy.example.org:3128, without credentials. No proxy is used if empty.
+  url: ""
+  # Domains and CIDRs that are reached directly. Defaults to [localhost, .svc, .cluster.local].
+  noProxy: []
+  # A Secret with the keys username and password, in the namespace of each cluster that needs the proxy.
+  secretName: ""
+
 # Leaves the user and group IDs of all Pods to the platform. OpenShift requires this. Where nothing assigns IDs, etcd
 # does not start.
 platformUserIDs: false

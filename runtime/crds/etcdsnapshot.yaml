@@ -156,6 +156,8 @@ spec:
                     count: {type: integer, format: int32, description: Number of the schedule's snapshots that remain.}
                     sizeBytes: {type: integer, format: int64, description: Total size of the remaining snapshots.}
                     oldest: {type: string, format: date-time, description: When the oldest remaining snapshot was taken.}
+                    noncurrentBytes: {type: integer, format: int64, description: 'Size of the deleted snapshots that a versioned bucket keeps as noncurrent versions, until a lifecycle rule expires them.'}
+                    unreadable: {type: integer, format: int32, description: Number of snapshots that were neither counted nor deleted because their manifest is invalid or the store refused to return it.}
                     error: {type: string, description: Why some snapshots could not be deleted. Deletion is retried after the next snapshot.}
                 proof:
                   type: object
@@ -209,6 +211,14 @@ spec:
                 completionTime: {type: string, format: date-time, description: When the run completed or failed.}
                 duration: {type: string, description: 'Time from the start of the Job until the manifest was written, such as 12s.'}
                 agentImage: {type: string, description: Operator image at the time the snapshot was stored. `kubectl etcd snapshot download` uses it to read the snapshot.}
+                storeProxy:
+                  type: object
+                  description: The operator's HTTP proxy at the time the snapshot was stored in a bucket. `kubectl etcd snapshot download` uses it.
+                  required: [url]
+                  properties:
+                    url: {type: string, description: 'URL of the proxy, without credentials.'}
+                    noProxy: {type: string, description: Comma-separated domains and CIDRs that are reached directly.}
+                    secretName: {type: string, description: Secret with the username and password for the proxy.}
                 jobName: {type: string, description: The Job that takes the snapshot.}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:

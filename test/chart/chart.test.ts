@@ -180,6 +180,16 @@ describe('a value', async () => {
       },
     ],
     [
+      ['storeProxy.url=http://proxy:3128', 'storeProxy.noProxy={.svc,10.0.0.0/8}', 'storeProxy.secretName=login'],
+      {
+        [`${runtime}.containers.0.args`]: [
+          '--store-proxy=http://proxy:3128',
+          '--store-no-proxy=.svc,10.0.0.0/8',
+          '--store-proxy-secret=login',
+        ],
+      },
+    ],
+    [
       ['platformUserIDs=true'],
       {
         [`${runtime}.containers.0.args`]: ['--platform-user-ids'],

@@ -38,6 +38,10 @@
 {{- with $values.namespaces }}{{ $args = append $args (printf "--clusters=@(%s)/*" (join "|" .)) }}{{ end }}
 {{- if $values.nodeIdentity }}{{ $args = append $args "--node-identity" }}{{ end }}
 {{- if $values.platformUserIDs }}{{ $args = append $args "--platform-user-ids" }}{{ end }}
+{{- $proxy := $values.storeProxy | default dict }}
+{{- with $proxy.url }}{{ $args = append $args (printf "--store-proxy=%s" .) }}{{ end }}
+{{- with $proxy.noProxy }}{{ $args = append $args (printf "--store-no-proxy=%s" (join "," .)) }}{{ end }}
+{{- with $proxy.secretName }}{{ $args = append $args (printf "--store-proxy-secret=%s" .) }}{{ end }}
 {{- with $args }}{{ $_ := set $container "args" . }}{{ end }}
 {{- $env := concat $container.env $values.runtime.env }}
 {{- with $values.tracing.endpoint }}{{ $env = append $env (dict "name" "OTEL_EXPORTER_OTLP_ENDPOINT" "value" .) }}{{ end }}

@@ -13,13 +13,13 @@ const digest = (data: Buffer): Buffer => createHash('sha256').update(data).diges
 const databaseOf = (letter: string): Buffer[] => [Buffer.alloc(4096, letter), digest(Buffer.alloc(4096, letter))];
 const TAKEN = Buffer.concat(databaseOf('a'));
 
-const apiWithSnapshot = (destination: Record<string, Record<string, string>>, uri: string) => {
+const apiWithSnapshot = (destination: Record<string, Record<string, string>>, uri: string, status = {}) => {
   const api = createFakeApi();
   const artifact = { uri, checksum: `sha256:${digest(TAKEN).toString('hex')}` };
   api.store.put(resources.etcdsnapshots, {
     metadata: { name: 'last', namespace: NAMESPACE },
     spec: { clusterRef: { name: 'demo' }, destination },
-    status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact },
+    status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact, ...status },
   });
   return api;
 };
@@ -77,6 +77,28 @@ describe('kubectl etcd snapshot download', () => {
       );
       assert.equal(createdPods.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
     }
+  });
+
+  it('uses the recorded proxy, unless --store-proxy replaces or removes it', async () => {
+    const proxyOfPod = async (storeProxy: string | undefined): Promise<string | undefined> => {
+      const api = apiWithSnapshot({ s3: { endpoint: 'https://s3.example.org', bucket: 'b' } }, 's3://b/last.db', {
+        storeProxy: { url: 'http://recorded:3128' },
+      });
+      let pod: Pod | undefined;
+      const whileWaiting = (): Promise<void> => {
+        [pod] = api.store.list(resources.pods) as Pod[];
+        return Promise.reject(new Error('the Pod was created'));
+      };
+      await assert.rejects(
+        runAs(api, snapshotDownload, { name: 'last', options: { storeProxy } }, { whileWaiting }),
+        /the Pod was created/,
+      );
+      return pod?.spec?.containers[0]?.env?.find(({ name }) => name === 'HTTPS_PROXY')?.value;
+    };
+    assert.equal(await proxyOfPod(undefined), 'http://recorded:3128');
+    assert.equal(await proxyOfPod('http://new:3128'), 'http://new:3128');
+    assert.equal(await proxyOfPod(''), undefined);
+    await assert.rejects(proxyOfPod('http://me:secret@new'), /must not contain credentials/);
   });
 
   it('detects a stream that is truncated without an error', () =>

@@ -3,7 +3,9 @@ import { randomBytes } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { withNameSuffix } from '../../../api/names.ts';
+import { proxyUrlProblem } from '../../../api/proxy-url.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
@@ -22,15 +24,26 @@ export type SnapshotDownload = Saved & {
   readonly name: string;
 };
 
+/** Replaces the recorded proxy, which may have changed since the snapshot was stored. An empty URL removes it. */
+const withProxy = (snapshot: EtcdSnapshot, url: string | undefined): EtcdSnapshot => {
+  if (url === undefined) return snapshot;
+  const { storeProxy, ...status } = snapshot.status ?? {};
+  if (url === '') return { ...snapshot, status };
+  const problem = proxyUrlProblem(url);
+  if (problem !== undefined) throw new CommandError(`--store-proxy ${problem}.`);
+  return { ...snapshot, status: { ...status, storeProxy: { ...storeProxy, url } } };
+};
+
 const buildDownloadPod = async (
   ctx: CommandContext,
   name: string,
   given: string | undefined,
   nodeIdentity: boolean,
+  proxy: string | undefined,
 ): Promise<Pod> => {
   const connection = await ctx.connect();
   const { namespace, kubectl } = connection;
-  const snapshot = await readSnapshot(ctx, name);
+  const snapshot = withProxy(await readSnapshot(ctx, name), proxy);
   const members = await readAll(
     createReader(connection, ctx),
     resources.etcdmembers as Resource<EtcdMember>,
@@ -73,6 +86,7 @@ export const snapshotDownload: Command = {
   second: { name: '[file]', description: 'File to create (defaults to the snapshot name with .db)', names: 'new' },
   options: [
     { flags: '--image <image>', description: 'Operator image to use if status.agentImage can no longer be pulled' },
+    { flags: '--store-proxy <url>', description: 'HTTP proxy to use instead of status.storeProxy (empty for none)' },
     // Opt-in, because a tenant chooses the store and would see the node's token in every request.
     {
       flags: '--node-identity',
@@ -84,7 +98,13 @@ Running clusters are not affected.
 Exits with 0 once the file is written and verified, and with 1 otherwise.`,
   run: reporting<SnapshotDownload>({
     report: async (ctx, { name = '', rest, options }) => {
-      const pod = await buildDownloadPod(ctx, name, options.image as string | undefined, options.nodeIdentity === true);
+      const pod = await buildDownloadPod(
+        ctx,
+        name,
+        options.image as string | undefined,
+        options.nodeIdentity === true,
+        options.storeProxy as string | undefined,
+      );
       const why = 'Downloading needs a temporary Pod to read from the store.';
       const saved = await runInTemporaryPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };

@@ -1,6 +1,9 @@
 /** The controller's command-line flags. */
 import { Command, InvalidArgumentError } from 'commander';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { proxyUrlProblem } from '../../../api/proxy-url.ts';
 import { DEFAULT_INSTALLATION } from '../../core/store/installation.ts';
+import { DEFAULT_NO_PROXY, type StoreProxy } from '../../core/store/proxy.ts';
 
 export type Flags = {
   readonly namespace?: string;
@@ -16,7 +19,24 @@ export type Flags = {
   readonly etcdRepository: string;
   readonly nodeIdentity: boolean;
   readonly platformUserIds: boolean;
+  readonly storeProxy?: string;
+  readonly storeNoProxy: string;
+  readonly storeProxySecret?: string;
   readonly logLevel: string;
+};
+
+export const storeProxyOf = ({ storeProxy: url, storeNoProxy, storeProxySecret }: Flags): StoreProxy | undefined =>
+  url === undefined ? undefined : { url, noProxy: storeNoProxy, ...omitUndefined({ secretName: storeProxySecret }) };
+
+/** Not an argument parser, because Commander quotes a rejected argument, and this one may contain a password. */
+const checkStoreProxy = (command: Command): void => {
+  const { storeProxy, storeProxySecret } = command.opts<Flags>();
+  if (storeProxy === undefined) {
+    if (storeProxySecret !== undefined) command.error('error: --store-proxy-secret requires --store-proxy');
+    return;
+  }
+  const problem = proxyUrlProblem(storeProxy);
+  if (problem !== undefined) command.error(`error: --store-proxy ${problem}. For a login, use --store-proxy-secret`);
 };
 
 const parsePositiveInteger = (text: string): number => {
@@ -26,7 +46,7 @@ const parsePositiveInteger = (text: string): number => {
 };
 
 /** Exits the process on an invalid flag or after printing the help. */
-export const readFlags = (): Flags =>
+export const readFlags = (argv: readonly string[] = process.argv): Flags =>
   new Command('etcd-operator-runtime')
     .description('Controller that manages the membership, Pods, volumes and identity of etcd clusters.')
     .option('--namespace <name>', 'namespace to watch (defaults to all namespaces)')
@@ -53,6 +73,12 @@ export const readFlags = (): Flags =>
       'create Pods without user and group IDs, for platforms that assign them, such as OpenShift',
       false,
     )
+    .option('--store-proxy <url>', 'HTTP proxy through which Pods reach buckets, such as http://proxy.example.org:3128')
+    .option('--store-no-proxy <hosts>', 'comma-separated domains and CIDRs that bypass --store-proxy', DEFAULT_NO_PROXY)
+    .option(
+      '--store-proxy-secret <name>',
+      "Secret in each cluster's namespace with the username and password for --store-proxy",
+    )
     .option('--health-address <address>', 'listen address for /livez and /readyz', ':8081')
     .option('--metrics-address <address>', 'listen address for /metrics', ':8080')
     .option(
@@ -74,5 +100,6 @@ export const readFlags = (): Flags =>
       60,
     )
     .option('--log-level <level>', 'log level: debug, info, warn or error', 'info')
-    .parse()
+    .action((_, command: Command) => checkStoreProxy(command))
+    .parse(argv)
     .opts<Flags>();

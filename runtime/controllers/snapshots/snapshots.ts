@@ -166,6 +166,7 @@ const observeSnapshot = async (
     job: observation?.job,
     progress: observation?.agent === undefined ? undefined : await ctx.askProgress(observation.agent, signal),
     agentImage: ctx.agentImage,
+    storeProxy: ctx.installation.storeProxy,
   };
 };
 

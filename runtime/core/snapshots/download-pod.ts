@@ -43,7 +43,7 @@ export const downloadPod = (
 ): Pod | undefined => {
   const stored = knownSnapshot(snapshot);
   if (stored === undefined) return undefined;
-  const store = storeAccess(stored.location, true, { nodeIdentity });
+  const store = storeAccess(stored.location, true, { nodeIdentity, storeProxy: snapshot.status?.storeProxy });
   const { nodeSelector, tolerations, imagePullSecrets } = member;
   const { namespace = '', uid = '' } = snapshot.metadata;
   return {

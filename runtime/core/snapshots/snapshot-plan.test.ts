@@ -95,6 +95,14 @@ describe('an EtcdSnapshot', () => {
     }
   });
 
+  test('records the proxy for the plugin, but only for a bucket', () => {
+    const storeProxy = { url: 'http://proxy:3128' };
+    const done = observation({ job: job({ state: 'complete', report: known(stored) }), storeProxy });
+    assert.deepEqual(planSnapshot(done).status?.storeProxy, storeProxy);
+    const { status } = planSnapshot({ ...done, spec: { ...done.spec, destination: { pvc: { claimName: 'b' } } } });
+    assert.deepEqual([status?.phase, status?.storeProxy], ['Complete', undefined]);
+  });
+
   test('is complete only with a manifest, whose values it reports', () => {
     const { step, status } = planSnapshot(
       observation({

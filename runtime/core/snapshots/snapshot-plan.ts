@@ -13,6 +13,7 @@ import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
+import type { StoreProxy } from '../store/proxy.ts';
 import { readLocation } from '../store/stores.ts';
 
 /** The agent's report, from its container's termination message. */
@@ -88,6 +89,8 @@ export type SnapshotObserved = {
   readonly progress: SnapshotProgress | undefined;
   /** The image that contains the agent, if known. */
   readonly agentImage: string | undefined;
+  /** Recorded for the plugin, whose user may not be allowed to read the controller's flags. */
+  readonly storeProxy?: StoreProxy | undefined;
 };
 
 export type SnapshotStep =
@@ -208,6 +211,7 @@ const complete = (
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
         ...omitUndefined({ retention, agentImage: observed.agentImage }),
+        ...(observed.spec.destination.s3 === undefined ? {} : omitUndefined({ storeProxy: observed.storeProxy })),
       },
     ),
   };

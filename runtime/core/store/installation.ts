@@ -1,5 +1,6 @@
 /** Installation-wide settings for Pods that access a store, which no EtcdCluster can override. */
 import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import type { StoreProxy } from './proxy.ts';
 
 export type Installation = {
   /**
@@ -9,6 +10,7 @@ export type Installation = {
   readonly etcdRepository: string;
   /** Whether the agent may authenticate to a store with its node's cloud identity. */
   readonly nodeIdentity: boolean;
+  readonly storeProxy?: StoreProxy | undefined;
 };
 
 export const DEFAULT_INSTALLATION: Installation = {

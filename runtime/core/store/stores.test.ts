@@ -63,4 +63,18 @@ describe('a Pod', () => {
     assert.equal(disabled(false), 'true');
     assert.equal(disabled(true), undefined);
   });
+
+  test("reaches a bucket through the installation's proxy, whose password stays in a Secret", () => {
+    const storeProxy = { url: 'http://proxy:3128', noProxy: '.svc', secretName: 'login' };
+    const env = (fields: StoreFields) => storeAccess(read(fields), true, { nodeIdentity: true, storeProxy }).env;
+    const fromSecret = (key: string) => ({ secretKeyRef: { name: 'login', key, optional: true } });
+    assert.deepEqual(env({ s3: bucket }), [
+      { name: 'HTTP_PROXY', value: 'http://proxy:3128' },
+      { name: 'HTTPS_PROXY', value: 'http://proxy:3128' },
+      { name: 'NO_PROXY', value: '.svc' },
+      { name: 'ETCD_OPERATOR_PROXY_USERNAME', valueFrom: fromSecret('username') },
+      { name: 'ETCD_OPERATOR_PROXY_PASSWORD', valueFrom: fromSecret('password') },
+    ]);
+    assert.deepEqual(env({ pvc: volume }), []);
+  });
 });

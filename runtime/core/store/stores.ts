@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StoreKind } from '../../../api/stores.ts';
 import type { Installation } from './installation.ts';
 import type { LocationOf, Store, StoreAccess, StoreFields, StoreLocation } from './location.ts';
+import { proxyEnv } from './proxy.ts';
 import { pvc } from './pvc.ts';
 import { s3, WITHOUT_NODE_IDENTITY } from './s3.ts';
 
@@ -62,13 +63,18 @@ export const CURRENT_KEY = 'key';
 export const storeAccess = (
   location: StoreLocation,
   readOnly: boolean,
-  { nodeIdentity }: Pick<Installation, 'nodeIdentity'>,
+  { nodeIdentity, storeProxy }: Pick<Installation, 'nodeIdentity' | 'storeProxy'>,
 ): StoreAccess => {
   const { mounts, volumes, ...access } = storeOf(location).access;
   const keys = location.encryption?.keySecretRef.name;
+  const isBucket = location.kind === 's3';
   return {
     ...access,
-    env: [...access.env, ...(location.kind === 's3' && !nodeIdentity ? WITHOUT_NODE_IDENTITY : [])],
+    env: [
+      ...access.env,
+      ...(isBucket && !nodeIdentity ? WITHOUT_NODE_IDENTITY : []),
+      ...(isBucket && storeProxy !== undefined ? proxyEnv(storeProxy) : []),
+    ],
     mounts: [
       ...(readOnly ? mounts.map((mount) => ({ ...mount, readOnly })) : mounts),
       ...(keys === undefined ? [] : [{ name: 'snapshot-keys', mountPath: KEYS_MOUNT, readOnly: true }]),
