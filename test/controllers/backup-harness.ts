@@ -4,11 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import type { Job } from 'kubernetes-types/batch/v1.js';
+import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER, ROLE_VOTER } from '../../api/names.ts';
 import { computeScheduleTimes } from '../../runtime/adapters/calendar.ts';
 import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
+import { hasTerminated } from '../../runtime/controllers/observe/helper-pods.ts';
 import { type LastSnapshotContext, reconcileLastSnapshot } from '../../runtime/controllers/snapshots/last-snapshots.ts';
 import {
   reconcileSchedule,
@@ -124,9 +126,24 @@ export const createBackupHarness = (start: string) => {
   setServing(true);
 
   /** The outcome of subsequent snapshot and restore test Jobs. */
-  const outcome: { snapshot: 'stored' | 'refused' | 'hangs'; proof: ProofReport | 'hangs' } = {
+  const outcome: { snapshot: 'stored' | 'refused' | 'unreachable' | 'hangs'; proof: ProofReport | 'hangs' } = {
     snapshot: 'stored',
     proof: { done: true, etcdVersion: '3.6.16', revision: '7', keys: '3', hash: 1, compared: ['sha256'] },
+  };
+  /** What the namespace does to the Pods of Jobs. */
+  const namespace: {
+    /** An injected container, which is an ordinary sidecar. */
+    sidecar?: Pick<ContainerStatus, 'name' | 'state'> | undefined;
+  } = {};
+  const podsOf = (job: Stored<Job>): Stored<Pod>[] =>
+    list(resources.pods).filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === job.metadata.uid);
+  /** Applies the Job's failure policy and backoff limit to a terminated Pod, as the Job controller does. */
+  const judge = (job: Stored<Job>, { status }: Pod): void => {
+    const isPermanent = status?.containerStatuses?.some(({ state }) => state?.terminated?.exitCode === 3) === true;
+    const isExhausted = podsOf(job).length > (job.spec?.backoffLimit ?? 0);
+    if (status?.phase === 'Failed' && !isPermanent && !isExhausted) return;
+    const type = status?.phase === 'Succeeded' ? 'Complete' : 'Failed';
+    store.put(resources.jobs, { ...job, status: { conditions: [{ type, status: 'True' }] } } as never);
   };
   /** How long a Job runs. */
   const JOB_DURATION_MS = 8_000;
@@ -135,6 +152,14 @@ export const createBackupHarness = (start: string) => {
     const owner = ownerReferences[0]?.name ?? '';
     const proof = job.metadata.annotations?.[ANNOTATIONS.prove] !== undefined;
     if ((proof ? outcome.proof : outcome.snapshot) === 'hangs') return;
+    const live = podsOf(job).find((pod) => !hasTerminated(pod));
+    if (live !== undefined) {
+      if (live.spec?.activeDeadlineSeconds === undefined) return;
+      const stopped = { ...live, status: { ...live.status, phase: 'Failed', reason: 'DeadlineExceeded' } };
+      store.put(resources.pods, stopped as never);
+      judge(job, stopped);
+      return;
+    }
     const manifest: SnapshotManifest = {
       format: 1,
       snapshotUID: ownerReferences[0]?.uid ?? '',
@@ -156,23 +181,29 @@ export const createBackupHarness = (start: string) => {
         ? outcome.proof
         : outcome.snapshot === 'refused'
           ? { done: false, reason: 'AccessDenied', message: 'no' }
-          : { done: true, uri: `s3://b/${owner}.db`, key: `${owner}.db`, manifest };
+          : outcome.snapshot === 'unreachable'
+            ? { done: false, reason: 'Unreachable', message: 'no route' }
+            : { done: true, uri: `s3://b/${owner}.db`, key: `${owner}.db`, manifest };
     const container = proof ? 'compare' : 'snapshot';
-    const exitCode = report.done ? 0 : 3;
-    store.put(resources.pods, {
+    const exitCode = report.done ? 0 : report.reason === 'Unreachable' ? 1 : 3;
+    const { sidecar } = namespace;
+    const agent = { name: container, state: { terminated: { exitCode, message: JSON.stringify(report) } } };
+    const { running, waiting } = sidecar?.state ?? {};
+    const ended = report.done && sidecar === undefined ? 'Succeeded' : 'Failed';
+    const pod = {
       metadata: {
-        name: `${name}-x`,
+        name: `${name}-${podsOf(job).length}`,
         namespace: NAMESPACE,
         labels: { 'batch.kubernetes.io/controller-uid': job.metadata.uid },
-        ownerReferences: [{ kind: 'Job', uid: job.metadata.uid, controller: true }],
+        ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: job.metadata.uid, controller: true }],
       },
       status: {
-        phase: report.done ? 'Succeeded' : 'Failed',
-        containerStatuses: [{ name: container, state: { terminated: { exitCode, message: JSON.stringify(report) } } }],
+        phase: waiting !== undefined ? 'Pending' : running !== undefined ? 'Running' : ended,
+        containerStatuses: [agent, sidecar ?? []].flat().toSorted((a, b) => a.name.localeCompare(b.name)),
       },
-    } as never);
-    const type = report.done ? 'Complete' : 'Failed';
-    store.put(resources.jobs, { ...job, status: { conditions: [{ type, status: 'True' }] } } as never);
+    } as unknown as Pod;
+    store.put(resources.pods, pod as never);
+    if (hasTerminated(pod)) judge(job, pod);
   };
 
   const kinds = [
@@ -264,6 +295,8 @@ export const createBackupHarness = (start: string) => {
     writes,
     events,
     outcome,
+    namespace,
+    store,
     ctx,
     setServing,
     crashAt: (at: number, how: 'before' | 'after') => {
@@ -327,6 +360,9 @@ export const createBackupHarness = (start: string) => {
     },
     get snapshots() {
       return list(snapshotKind).toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+    },
+    get jobPods() {
+      return list(resources.pods).filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind === 'Job');
     },
     get jobs() {
       return list(resources.jobs);

@@ -107,6 +107,32 @@ const loseEverything = (harness: Harness): void => {
 
 export const seedingScenarios: readonly Scenario[] = [
   {
+    name: 'restores in place although an injected sidecar keeps the seed Pod running',
+    setup: (harness) => bootstrapAndSnapshot(harness),
+    run: async (harness) => {
+      harness.kubelet.injectSidecar('istio-proxy');
+      harness.restore('back', KEY);
+      await harness.until(restorePhase('Complete'), 'the restore is complete');
+    },
+    verify: assertRestored,
+    skipCrashes: true,
+  },
+  {
+    name: 'retries a failed seed Pod that an injected sidecar keeps running',
+    setup: applyFromSnapshot(1),
+    run: async (harness) => {
+      harness.kubelet.injectSidecar('vault-agent');
+      harness.etcd.copyDisk(URI, 'saved');
+      harness.etcd.wipe(URI);
+      harness.kubelet.holdSeedPods(undefined);
+      await harness.until((now) => conditionText(now).includes('report ended with 1'), 'the failure is reported');
+      harness.etcd.copyDisk('saved', URI);
+      await harness.settled();
+    },
+    verify: assertSeeded(1),
+    skipCrashes: true,
+  },
+  {
     name: 'restarts a restore on another node when the node of the seed Pod is lost',
     setup: applyFromSnapshot(1),
     run: async (harness) => {

@@ -76,6 +76,8 @@ export type FakeKubelet = {
   failStarts(pattern: RegExp, failure: StartFailure): void;
   /** Keeps seed Pods with a matching name from completing. */
   holdSeedPods(pattern: RegExp | undefined): void;
+  /** From now on, seed Pods have a sidecar with this name that never exits, as a service mesh injects it. */
+  injectSidecar(name: string): void;
   /** Makes Pods that fetch the snapshot at this URI fail with this message. */
   failFetch(uri: string, args: string): void;
   /** From now on, seed Pods report this size for every snapshot. */
@@ -147,6 +149,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let unbound: RegExp | undefined;
   let pulling: RegExp | undefined;
   let heldSeeds: RegExp | undefined;
+  let sidecar: string | undefined;
   let changes = 0;
 
   store.onChange(() => {
@@ -441,18 +444,14 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
           ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
         })
       : 'no database of etcd';
+    const common = { image: '', imageID: '', ready: false, restartCount: 0 };
+    const statuses: ContainerStatus[] = [
+      { ...common, name: 'report', state: { terminated: { exitCode: done ? 0 : 1, message } } },
+      ...(sidecar === undefined ? [] : [{ ...common, name: sidecar, state: { running: {} } }]),
+    ];
     setStatus(pod, {
-      phase: done ? 'Succeeded' : 'Failed',
-      containerStatuses: [
-        {
-          name: 'report',
-          image: '',
-          imageID: '',
-          ready: false,
-          restartCount: 0,
-          state: { terminated: { exitCode: done ? 0 : 1, message } },
-        },
-      ],
+      phase: sidecar !== undefined ? 'Running' : done ? 'Succeeded' : 'Failed',
+      containerStatuses: statuses.toSorted((a, b) => a.name.localeCompare(b.name)),
     });
   };
 
@@ -634,6 +633,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     },
     reportSnapshotBytes: (bytes) => {
       snapshotBytes = bytes;
+    },
+    injectSidecar: (name) => {
+      sidecar = name;
     },
     failFetch: (uri, args) => {
       fetchErrors.set(uri, args);

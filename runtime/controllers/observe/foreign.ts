@@ -5,10 +5,8 @@ import type { ObservedForeign } from '../../core/cluster/observed.ts';
 import { readLocation, storeOf } from '../../core/store/stores.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
+import { hasTerminated } from './helper-pods.ts';
 import { isServing } from './pods.ts';
-
-/** A terminated Pod holds no data itself, and its volume is found separately. */
-const hasTerminated = ({ status }: Stored<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<ObservedForeign, 'name' | 'slot'> => ({
   name: metadata.name,
@@ -49,6 +47,7 @@ export const observeForeign = (
   const isOwn = ({ metadata: { labels, deletionTimestamp } }: Stored<Pod | PersistentVolumeClaim>): boolean =>
     labels?.[LABELS.member] !== undefined &&
     (slots.has(labels[LABELS.member] ?? '') || deletionTimestamp !== undefined);
+  // A terminated Pod holds no data itself, and its volume is found separately.
   const pods = [...caches.pods.byIndex(key), ...caches.foreignPods.byIndex(key)].filter(
     (pod) => !isOwn(pod) && !hasTerminated(pod),
   );

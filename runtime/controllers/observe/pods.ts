@@ -8,7 +8,7 @@ import type { ClusterName, ControllerContext } from '../context.ts';
 import { probeMember } from './etcd-status.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { observeNodeByName } from './nodes.ts';
-import { observedSeed } from './seed-pods.ts';
+import { observedSeed, podPhase } from './seed-pods.ts';
 
 /** Whether the client Service routes to this Pod. */
 export const isServing = ({ metadata, status }: Stored<Pod>): boolean =>
@@ -96,7 +96,7 @@ export const observedPod = async (
     uid: metadata.uid,
     incarnation: metadata.labels?.[LABELS.incarnation] ?? '',
     deleting,
-    phase: (status?.phase ?? 'Unknown') as ObservedPod['phase'],
+    phase: podPhase(pod),
     node,
     host,
     ip,

@@ -1,9 +1,21 @@
 /** Observes a seed Pod's progress and whatever is blocking it. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, LABELS, SEED_ROLE } from '../../../api/names.ts';
-import type { ObservedSeed } from '../../core/cluster/observed.ts';
+import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
+import type { ObservedPod, ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
+import { containerStatus, type OwnContainers, ownPhase, relevantContainers } from './helper-pods.ts';
+
+export const SEED_CONTAINERS: OwnContainers = {
+  init: ['copy', 'survivor', 'save', 'fetch', 'unpack', 'opened', 'check', 'restore', PLACE_STEP],
+  main: 'report',
+};
+
+const isSeed = ({ metadata }: Pod): boolean => metadata?.labels?.[LABELS.role] === SEED_ROLE;
+
+/** A seed Pod has finished when its last step has, even if an injected sidecar keeps running. */
+export const podPhase = (pod: Pod): ObservedPod['phase'] =>
+  isSeed(pod) ? ownPhase(pod, SEED_CONTAINERS) : ((pod.status?.phase ?? 'Unknown') as ObservedPod['phase']);
 
 const memoryLimit = (step: string, spec: Pod['spec']): string =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find(({ name }) => name === step)?.resources?.limits
@@ -13,11 +25,11 @@ const memoryLimit = (step: string, spec: Pod['spec']): string =>
  * Returns the seeding progress of a Pod. If a step fails or cannot start, the reason is available only in its
  * container's status.
  */
-export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedSeed | undefined => {
-  const isSeed = metadata.labels?.[LABELS.role] === SEED_ROLE;
+export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
+  const { metadata, spec, status } = pod;
   // An in-memory member that starts from a snapshot runs these steps in its own Pod.
-  if (!isSeed && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
-  const steps = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  if (!isSeed(pod) && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
+  const steps = relevantContainers(pod, isSeed(pod) ? SEED_CONTAINERS : { ...SEED_CONTAINERS, main: CONTAINER });
   const problems = steps.flatMap(({ name, image, state, lastState }) => {
     const terminated = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
     if (terminated !== undefined && terminated.exitCode !== 0) {
@@ -33,9 +45,10 @@ export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedS
       return [`${name}: the image ${image} cannot be pulled (${reason.replace('ErrImagePull', 'ImagePullBackOff')})`];
     return message === undefined || reason === 'PodInitializing' ? [] : [`${name}: ${reason}: ${message}`];
   });
+  const phase = podPhase(pod);
   return {
-    state: status?.phase === 'Succeeded' ? 'succeeded' : status?.phase === 'Failed' ? 'failed' : 'running',
-    report: status?.containerStatuses?.[0]?.state?.terminated?.message,
+    state: phase === 'Succeeded' ? 'succeeded' : phase === 'Failed' ? 'failed' : 'running',
+    report: containerStatus(pod, SEED_CONTAINERS.main)?.state?.terminated?.message,
     problem: problems[0] ?? status?.message,
     createdFrom: metadata.annotations?.[ANNOTATIONS.restoring],
   };

@@ -1,12 +1,12 @@
 /** Reconciles the restore tests (proofs) of EtcdSnapshots: observes one test, plans a step and executes it. */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
-import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
+import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, CONTAINER, parseOrdinal } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type Fact, known, unknown } from '../../core/cluster/fact.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
 import {
   COMPARE,
   FETCH,
@@ -26,19 +26,20 @@ import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
+import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
 import {
   CONFLICT_RETRY_MS,
-  describeWaiting,
   executeJobStep,
   getOwnedJob,
   jobState,
-  listJobPods,
-  newestPod,
+  observeJob,
   type SnapshotContext,
   startJob,
   tryWrite,
   writeStatus,
 } from './snapshot-jobs.ts';
+
+const PROOF_CONTAINERS: OwnContainers = { init: [FETCH, RESTORE, SERVE], main: COMPARE };
 
 /** The request annotation is copied into the status, so it is truncated to this length. */
 const MAX_REQUEST_LENGTH = 200;
@@ -77,11 +78,10 @@ const parseEtcdutlFailure = (message: string): ProofReport => ({
 });
 
 /** Returns the result of a finished Pod: the report of its first failed container, or else of its last container. */
-const readPodReport = ({ status }: Stored<Pod>): ProofReport => {
-  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const ended = (name: string) => all.find((one) => one.name === name)?.state?.terminated;
+const readPodReport = (pod: Stored<Pod>): ProofReport => {
+  const { status } = pod;
   for (const name of [FETCH, RESTORE, COMPARE]) {
-    const end = ended(name);
+    const end = containerStatus(pod, name)?.state?.terminated;
     if (end === undefined || (end.exitCode === 0 && name !== COMPARE)) continue;
     if (end.reason === 'OOMKilled')
       return { done: false, reason: 'Unknown', message: `${name} ran out of memory and was killed` };
@@ -97,7 +97,7 @@ const readPodReport = ({ status }: Stored<Pod>): ProofReport => {
 
 /** Describes how etcd exited on the restored data. Returns undefined while it is running or may still start. */
 const describeEtcdExit = (pod: Stored<Pod>): string | undefined => {
-  const etcd: ContainerStatus | undefined = pod.status?.initContainerStatuses?.find(({ name }) => name === SERVE);
+  const etcd = containerStatus(pod, SERVE);
   if (etcd === undefined || etcd.restartCount < MAX_RESTARTS) return undefined;
   const { message, exitCode, reason } = etcd.lastState?.terminated ?? {};
   if (reason === 'OOMKilled') return undefined;
@@ -109,21 +109,11 @@ const observedProofJob = async (
   job: Stored<Job>,
   signal: AbortSignal,
 ): Promise<ObservedProofJob> => {
-  const pods = await listJobPods(ctx, job, signal);
-  const ended = newestPod(pods.filter(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded'));
-  const current = newestPod(pods.filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running'));
-  const { state, message } = jobState(job);
-  const report: Fact<ProofReport> =
-    ended === undefined ? unknown('its Pod no longer exists') : known(readPodReport(ended));
+  const { job: observed, ended, current } = await observeJob(ctx, job, PROOF_CONTAINERS, signal);
   return {
-    uid: job.metadata.uid,
-    deleting: job.metadata.deletionTimestamp !== undefined,
-    createdAt: Date.parse(job.metadata.creationTimestamp ?? ''),
+    ...observed,
     request: job.metadata.annotations?.[ANNOTATIONS.prove] ?? '',
-    state,
-    message,
-    report,
-    waiting: current === undefined ? undefined : describeWaiting(current),
+    report: ended === undefined ? unknown('its Pod no longer exists') : known(readPodReport(ended)),
     crashOutput: current === undefined ? undefined : describeEtcdExit(current),
   };
 };

@@ -3,9 +3,14 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import type { ObservedJob, SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
-import { isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { named } from '../../core/cluster/rule.ts';
+import type { ObjectName } from '../../core/cluster/steps.ts';
+import type { JobStep, ObservedAgentJob } from '../../core/snapshots/observed-job.ts';
+import type { SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
+import { isKubeError, isRejection, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER } from '../context.ts';
+import { hasSidecar, hasTerminated, type OwnContainers, ownPhase, relevantContainers } from '../observe/helper-pods.ts';
+import { milliseconds } from '../observe/metadata.ts';
 import { unschedulable } from '../observe/pods.ts';
 import { patchStatus } from '../status-patch.ts';
 
@@ -41,7 +46,7 @@ export const getOwnedJob = (
   return job !== undefined && isControlledBy(job, 'EtcdSnapshot', uid) ? job : undefined;
 };
 
-export const jobState = ({ status }: Stored<Job>): Pick<ObservedJob, 'state' | 'message'> => {
+export const jobState = ({ status }: Stored<Job>): Pick<ObservedAgentJob, 'state' | 'message'> => {
   const condition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
   const failure = condition('Failed');
   const state = condition('Complete') !== undefined ? 'complete' : failure !== undefined ? 'failed' : 'running';
@@ -60,7 +65,7 @@ export const listJobPods = async (
   return items.filter((pod) => isControlledBy(pod, 'Job', uid));
 };
 
-export const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined =>
+const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined =>
   pods.toSorted(
     (a, b) => Date.parse(b.metadata.creationTimestamp ?? '') - Date.parse(a.metadata.creationTimestamp ?? ''),
   )[0];
@@ -68,15 +73,57 @@ export const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined
 /** Waiting reasons that are part of a normal Pod startup. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
-export const describeWaiting = (pod: Stored<Pod>): string | undefined => {
-  const { status } = pod;
-  const waiting = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+const describeWaiting = (pod: Stored<Pod>, own: OwnContainers): string | undefined => {
+  const waiting = relevantContainers(pod, own)
     .map(({ state }) => state?.waiting)
     .find((one) => one?.reason !== undefined && !STARTING.includes(one.reason));
   if (waiting !== undefined) {
     return `${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message}`}`;
   }
   return unschedulable(pod);
+};
+
+/** The `activeDeadlineSeconds` that makes the kubelet stop a Pod now. */
+const EXPIRED = 1;
+
+export type JobObservation = {
+  readonly job: ObservedAgentJob;
+  /** The Pod with the Job's result: one that succeeded, or else the newest that failed. */
+  readonly ended: Stored<Pod> | undefined;
+  readonly current: Stored<Pod> | undefined;
+};
+
+export const observeJob = async (
+  ctx: SnapshotContext,
+  job: Stored<Job>,
+  own: OwnContainers,
+  signal: AbortSignal,
+): Promise<JobObservation> => {
+  const pods = await listJobPods(ctx, job, signal);
+  const inPhase = (...phases: readonly string[]) => pods.filter((pod) => phases.includes(ownPhase(pod, own)));
+  const succeeded = newestPod(inPhase('Succeeded'));
+  const current = newestPod(inPhase('Pending', 'Running'));
+  const lingering = inPhase('Failed').find(
+    (pod) =>
+      hasSidecar(pod, own) &&
+      !hasTerminated(pod) &&
+      pod.metadata.deletionTimestamp === undefined &&
+      pod.spec?.activeDeadlineSeconds !== EXPIRED,
+  );
+  const { state, message } = jobState(job);
+  return {
+    job: {
+      uid: job.metadata.uid,
+      deleting: job.metadata.deletionTimestamp !== undefined,
+      createdAt: milliseconds(job.metadata.creationTimestamp) ?? ctx.clock.now(),
+      state: succeeded === undefined ? state : 'complete',
+      message,
+      waiting: current === undefined ? undefined : describeWaiting(current, own),
+      lingering: lingering === undefined ? undefined : named(lingering.metadata),
+    },
+    ended: succeeded ?? newestPod(inPhase('Failed')),
+    current,
+  };
 };
 
 export const writeStatus = (
@@ -116,22 +163,44 @@ export const tryWrite = async (write: Promise<void>): Promise<boolean> => {
 };
 
 /**
+ * Stops a Pod by giving it a deadline that has passed. Unlike a deletion, this keeps the agent's report and logs. The
+ * Job then applies its failure policy and backoff limit to the agent's exit code.
+ */
+const stopPod = async (
+  { kube }: SnapshotContext,
+  namespace: string,
+  { name, uid }: ObjectName,
+  signal: AbortSignal,
+): Promise<void> => {
+  const ref = { resource: resources.pods, namespace, name };
+  try {
+    const patch = { metadata: { uid }, spec: { activeDeadlineSeconds: EXPIRED } };
+    await kube.mergePatch(ref, patch, { signal, fieldManager: FIELD_MANAGER });
+  } catch (error) {
+    // The deadline moves the Pod into the quota scope Terminating, which may be full.
+    if (isRejection(error)) await kube.delete(ref, { uid, signal });
+    else if (!isKubeError(error, 'NotFound', 'Conflict')) throw error;
+  }
+};
+
+/**
  * Executes any step other than creating a Job. Returns the requeue delay in milliseconds, or undefined if no requeue is
  * needed.
  */
 export const executeJobStep = async (
-  { kube }: SnapshotContext,
+  ctx: SnapshotContext,
   job: { readonly namespace: string; readonly name: string },
-  step:
-    | { readonly do: 'Wait'; readonly recheckMs?: number }
-    | { readonly do: 'DeleteJob'; readonly uid: string }
-    | { readonly do: 'Nothing' },
+  step: JobStep,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
   if (step.do === 'Wait') return step.recheckMs;
   if (step.do === 'Nothing') return undefined;
+  if (step.do === 'StopPod') {
+    await stopPod(ctx, job.namespace, step.pod, signal);
+    return 1_000;
+  }
   // `Background` also deletes the Job's Pods, which would otherwise keep their volumes in use.
   const options = { uid: step.uid, propagationPolicy: 'Background', signal } as const;
-  await kube.delete({ resource: resources.jobs, ...job }, options);
+  await ctx.kube.delete({ resource: resources.jobs, ...job }, options);
   return 1_000;
 };

@@ -25,24 +25,23 @@ import { ManifestUnreadable, parseManifest } from '../../core/store/manifest.ts'
 import type { Stored } from '../../ports/kube.ts';
 import { rootSecretName } from '../certificates/in-use-secrets.ts';
 import { clusterKey } from '../context.ts';
+import { containerStatus, hasSidecar, type OwnContainers, ownPhase } from '../observe/helper-pods.ts';
 import { isServing } from '../observe/pods.ts';
 import { reconcileProof } from './proofs.ts';
 import {
   CONFLICT_RETRY_MS,
-  describeWaiting,
   executeJobStep,
   getOwnedJob,
   jobState,
   listJobPods,
-  newestPod,
+  observeJob,
   type SnapshotContext,
   startJob,
   tryWrite,
   writeStatus,
 } from './snapshot-jobs.ts';
 
-const milliseconds = (time: string | undefined, otherwise: number): number =>
-  time === undefined ? otherwise : Date.parse(time);
+const SNAPSHOT_CONTAINERS: OwnContainers = { init: [], main: 'snapshot' };
 
 export const observedCluster = (
   { caches, secrets }: SnapshotContext,
@@ -118,26 +117,22 @@ const LOST_MS = 30_000;
 const isLost = ({ metadata }: Stored<Pod>, now: number): boolean =>
   metadata.deletionTimestamp !== undefined && now > Date.parse(metadata.deletionTimestamp) + LOST_MS;
 
-type JobObservation = { readonly job: ObservedJob; readonly agent: string | undefined };
-
-const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: AbortSignal): Promise<JobObservation> => {
-  const { state, message: failure } = jobState(job);
-  const items = await listJobPods(ctx, job, signal);
-  const ended = newestPod(
-    items.filter(({ status }) => status?.containerStatuses?.[0]?.state?.terminated !== undefined),
-  );
-  const end = ended?.status?.containerStatuses?.[0]?.state?.terminated;
-  const current = newestPod(items.filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running'));
-  const ip = current?.status?.phase === 'Running' ? current.status.podIP : undefined;
+const observedJob = async (
+  ctx: SnapshotContext,
+  stored: Stored<Job>,
+  signal: AbortSignal,
+): Promise<{ readonly job: ObservedJob; readonly agent: string | undefined }> => {
+  const { job, ended, current } = await observeJob(ctx, stored, SNAPSHOT_CONTAINERS, signal);
+  const end = ended === undefined ? undefined : containerStatus(ended, SNAPSHOT_CONTAINERS.main)?.state?.terminated;
+  const isRunning = current !== undefined && ownPhase(current, SNAPSHOT_CONTAINERS) === 'Running';
+  const ip = isRunning ? current.status?.podIP : undefined;
   return {
     job: {
-      uid: job.metadata.uid,
-      deleting: job.metadata.deletionTimestamp !== undefined,
-      createdAt: milliseconds(job.metadata.creationTimestamp, ctx.clock.now()),
-      state,
-      message: failure,
-      report: ended === undefined ? unknown('its Pod no longer exists') : known(parseReport(end?.message ?? '', end)),
-      waiting: current === undefined ? undefined : describeWaiting(current),
+      ...job,
+      report:
+        end !== undefined
+          ? known(parseReport(end.message ?? '', end))
+          : unknown(ended === undefined ? 'its Pod no longer exists' : 'its Pod failed before the agent started'),
       lostNode:
         current !== undefined && isLost(current, ctx.clock.now()) ? (current.spec?.nodeName ?? 'its node') : undefined,
     },
@@ -201,6 +196,22 @@ const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): P
   return schedule === undefined ? {} : { schedule: { name, retention: schedule.spec.retention } };
 };
 
+/**
+ * Deletes the Job of a finished snapshot if an injected sidecar keeps it running, which releases its quota and volume.
+ * Other Jobs finish by themselves and are kept for their logs.
+ */
+const deleteLingeringJob = async (
+  ctx: SnapshotContext,
+  snapshot: Stored<EtcdSnapshot>,
+  signal: AbortSignal,
+): Promise<void> => {
+  const job = getOwnedJob(ctx, snapshot, snapshotJobName(snapshot.metadata.name));
+  if (job === undefined || job.metadata.deletionTimestamp !== undefined || jobState(job).state !== 'running') return;
+  if (!(await listJobPods(ctx, job, signal)).some((pod) => hasSidecar(pod, SNAPSHOT_CONTAINERS))) return;
+  const { namespace = '', name, uid } = job.metadata;
+  await executeJobStep(ctx, { namespace, name }, { do: 'DeleteJob', uid }, signal);
+};
+
 /** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileSnapshot = async (
   ctx: SnapshotContext,
@@ -210,6 +221,8 @@ export const reconcileSnapshot = async (
 ): Promise<number | undefined> => {
   const snapshot = ctx.caches.snapshots.get(namespace, name);
   if (snapshot === undefined) return undefined;
+  if (snapshot.status?.phase === 'Complete' || snapshot.status?.phase === 'Failed')
+    await deleteLingeringJob(ctx, snapshot, signal);
   // A complete snapshot never changes, so only its restore tests are left to reconcile.
   if (snapshot.status?.phase === 'Complete') return reconcileProof(ctx, snapshot, signal);
   const observed = await observeSnapshot(ctx, snapshot, signal);

@@ -11,6 +11,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
+import type { JobStep, ObservedAgentJob } from './observed-job.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 export type ProofResult = Proof['result'];
@@ -31,17 +32,10 @@ export type ProofReport =
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 
-export type ObservedProofJob = {
-  readonly uid: string;
-  readonly deleting: boolean;
-  readonly createdAt: Instant;
+export type ObservedProofJob = ObservedAgentJob & {
   /** The value of the annotation that this Job was created for. */
   readonly request: string;
-  readonly state: 'running' | 'complete' | 'failed';
-  /** The failure message from the Job's status. */
-  readonly message: string | undefined;
   readonly report: Fact<ProofReport>;
-  readonly waiting: string | undefined;
   /** The last output of the etcd that runs on the restored data. Undefined until it has exited more than once. */
   readonly crashOutput: string | undefined;
 };
@@ -65,11 +59,7 @@ export type ProofObserved = {
   readonly agentImage: string | undefined;
 };
 
-export type ProofStep =
-  | { readonly do: 'Wait'; readonly recheckMs: number }
-  | { readonly do: 'CreateJob'; readonly request: string }
-  | { readonly do: 'DeleteJob'; readonly uid: string }
-  | { readonly do: 'Nothing' };
+export type ProofStep = JobStep | { readonly do: 'CreateJob'; readonly request: string };
 
 export type ProofDecision = { readonly step: ProofStep; readonly status: EtcdSnapshotStatus | undefined };
 
@@ -174,6 +164,7 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
     // The result has been recorded, or the annotation has changed.
     if (isDone || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
     if (job.state === 'running') {
+      if (job.lingering !== undefined) return { step: { do: 'StopPod', pod: job.lingering }, status: undefined };
       return job.crashOutput === undefined
         ? reportRunning(observed, job)
         : recordResult(observed, job, {

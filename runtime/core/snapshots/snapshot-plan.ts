@@ -15,6 +15,7 @@ import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import type { StoreProxy } from '../store/proxy.ts';
 import { readLocation } from '../store/stores.ts';
+import type { JobStep, ObservedAgentJob } from './observed-job.ts';
 
 /** The agent's report, from its container's termination message. */
 export type AgentReport =
@@ -28,17 +29,9 @@ export type AgentReport =
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 
-export type ObservedJob = {
-  readonly uid: string;
-  readonly deleting: boolean;
-  readonly createdAt: Instant;
-  readonly state: 'running' | 'complete' | 'failed';
-  /** The failure message from the Job's status. */
-  readonly message: string | undefined;
+export type ObservedJob = ObservedAgentJob & {
   /** The report of the newest terminated Pod. Unknown if that Pod no longer exists. */
   readonly report: Fact<AgentReport>;
-  /** Why its Pod does not start: image, volume or scheduling. */
-  readonly waiting: string | undefined;
   /**
    * An unreachable node with a terminating Pod of this Job. The Job creates no replacement Pod until that node is back.
    */
@@ -94,7 +87,7 @@ export type SnapshotObserved = {
 };
 
 export type SnapshotStep =
-  | { readonly do: 'Wait'; readonly recheckMs?: number }
+  | JobStep
   | {
       readonly do: 'CreateJob';
       readonly destination: StoreLocation;
@@ -102,13 +95,7 @@ export type SnapshotStep =
       readonly clusterID: string;
       readonly clusterUID: string;
       readonly access: MemberAccess;
-    }
-  /**
-   * Deletes a Job whose Pod cannot terminate, or whose result was lost with its Pod. The next Job then finds the stored
-   * snapshot or aborts the incomplete upload.
-   */
-  | { readonly do: 'DeleteJob'; readonly uid: string }
-  | { readonly do: 'Nothing' };
+    };
 
 export type SnapshotDecision = {
   readonly step: SnapshotStep;
@@ -223,7 +210,9 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
     phase: 'Started',
     startTime: observed.status.startTime ?? new Date(began).toISOString(),
   };
+  if (job.lingering !== undefined) return { step: { do: 'StopPod', pod: job.lingering }, status: undefined };
   if (job.lostNode !== undefined) {
+    // The next Job finds the stored snapshot or aborts the incomplete upload.
     const message = `node ${job.lostNode}, on which the snapshot was being taken, is unreachable: retrying on another node`;
     return {
       step: { do: 'DeleteJob', uid: job.uid },

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ContainerState, Pod } from 'kubernetes-types/core/v1.js';
+import { LABELS, SEED_ROLE } from '../../../api/names.ts';
+import type { Stored } from '../../ports/kube.ts';
+import { observedSeed } from './seed-pods.ts';
+
+type States = Record<string, ContainerState>;
+
+const exited = (exitCode: number, message = ''): ContainerState => ({ terminated: { exitCode, message } });
+const INITIALIZING = { waiting: { reason: 'PodInitializing' } };
+const statuses = (states: States) => Object.entries(states).map(([name, state]) => ({ name, state }));
+const observe = (phase: string, init: States, containers: States) =>
+  observedSeed({
+    metadata: { labels: { [LABELS.role]: SEED_ROLE } },
+    status: { phase, initContainerStatuses: statuses(init), containerStatuses: statuses(containers) },
+  } as unknown as Stored<Pod>);
+
+test('a seed Pod has succeeded when its last step has, whatever its sidecars do', () => {
+  for (const [phase, proxy] of [
+    ['Running', { running: {} }],
+    ['Pending', { waiting: { reason: 'ErrImagePull' } }],
+    ['Failed', exited(2, 'no control plane')],
+  ] as const) {
+    assert.deepEqual(observe(phase, { native: exited(137), fetch: exited(0) }, { proxy, report: exited(0, '{}') }), {
+      state: 'succeeded',
+      report: '{}',
+      problem: undefined,
+      createdFrom: undefined,
+    });
+  }
+});
+
+test('a native sidecar that was killed does not hide the step that failed', () => {
+  const seed = observe('Failed', { native: exited(137), fetch: exited(1, 'NotFound: k') }, { report: INITIALIZING });
+  assert.equal(seed?.problem, 'fetch ended with 1: NotFound: k');
+});
+
+test('an injected init container is reported if it keeps the steps from starting', () => {
+  const seed = observe('Failed', { setup: exited(1, 'no iptables'), fetch: INITIALIZING }, { report: INITIALIZING });
+  assert.equal(seed?.problem, 'setup ended with 1: no iptables');
+});
