@@ -1,8 +1,6 @@
 /** The entry point of `kubectl-etcd`, which kubectl runs for `kubectl etcd`. It wires the commands to the process. */
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline/promises';
-import { text } from 'node:stream/consumers';
 import { PORTS } from '../api/names.ts';
 import { plainText } from '../api/plain-text.ts';
 import release from '../package.json' with { type: 'json' };
@@ -16,6 +14,7 @@ import type { Kubectl } from './advice/actions.ts';
 import type { CommandContext, Connection } from './cli/command.ts';
 import { complete } from './cli/complete.ts';
 import { save } from './cli/save.ts';
+import { readFiles } from './files/read.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
 
 const { env, stdin, stdout, stderr } = process;
@@ -108,7 +107,7 @@ const createCommandContext = (flags: Flags): CommandContext => {
     pause,
     print: (text) => void stdout.write(`${text}\n`),
     printError,
-    readText: (path) => (path === '-' ? text(stdin) : readFile(path, 'utf8')),
+    readFiles,
     save,
     connect: () => {
       connection ??= connectionFor(flags, canPrompt);

@@ -6,8 +6,9 @@
 import type { CallOptions, Kube } from '../../runtime/ports/kube.ts';
 import type { Kubectl } from '../advice/actions.ts';
 import type { ExitCode } from '../cluster/health.ts';
+import type { TextFile } from '../files/read.ts';
 import type { ArgumentKind } from '../util/completion.ts';
-import { type Page, sanitize } from '../util/terminal.ts';
+import { type Page, sanitize, toJson } from '../util/terminal.ts';
 import { CommandError } from './command-error.ts';
 
 export type Output = 'text' | 'json' | 'yaml';
@@ -29,8 +30,8 @@ export type CommandContext = {
   pause(ms: number): Promise<void>;
   print(text: string): void;
   printError(text: string): void;
-  /** Reads a file, or stdin if the path is `-`. */
-  readText(path: string): Promise<string>;
+  /** Reads a file, the manifests in a directory, or stdin if the path is `-`. */
+  readFiles(path: string): Promise<readonly TextFile[]>;
   /** Creates a file that only the current user can read, and returns its absolute path. */
   save(name: string, content: Uint8Array | AsyncIterable<Uint8Array>): Promise<string>;
   /** Connects on the first call, so that `help` and `version` need no kubeconfig. */
@@ -96,9 +97,7 @@ type Reporting<R extends object> = {
 };
 
 export const serializeReport = async (output: Exclude<Output, 'text'>, report: object): Promise<string> =>
-  output === 'json'
-    ? JSON.stringify(report, undefined, 2)
-    : `---\n${(await import('yaml')).stringify(report).trimEnd()}`;
+  output === 'json' ? toJson(report) : `---\n${(await import('../files/print.ts')).toYaml(report).trimEnd()}`;
 
 const POLL_INTERVAL_MS = 2_000;
 const CLEAR = '\u001b[H\u001b[2J';

@@ -9,6 +9,7 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
 import type { Command, CommandArgs, CommandContext, Connection, Output } from '../cli/command.ts';
+import { readFiles } from '../files/read.ts';
 
 export const NAMESPACE = 'team-a';
 export const NOW = Date.parse('2026-01-01T00:30:00Z');
@@ -33,7 +34,7 @@ export type User = {
   readonly whileWaiting?: readonly (() => void)[] | (() => Promise<void>);
   /** Returns kubectl's output for the given arguments. */
   readonly kubectl?: (args: string) => string | undefined;
-  /** Returns kubectl's stdout and stderr for the given arguments and stdin. */
+  /** Returns kubectl's stdout and stderr for the given arguments and stdin. Without it, the command reads the real file. */
   readonly withInput?: (args: string, input: string) => Awaited<ReturnType<Connection['ask']>>;
   /** The content of the input file or stdin. */
   readonly file?: string;
@@ -80,7 +81,7 @@ export const runAs = async (
     printError: (text) => {
       printed += `${text}\n`;
     },
-    readText: async () => file ?? assert.fail('no file is needed'),
+    readFiles: async (name) => (file === undefined ? await readFiles(name) : [{ name, text: file }]),
     save: async (name, content) => {
       (saved ?? assert.fail('no file is written'))(
         name,

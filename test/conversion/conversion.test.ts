@@ -68,7 +68,7 @@ describe('kubectl etcd convert', () => {
     await assert.rejects(converted('../../examples/minimal.yaml'), /minimal\.yaml contains no manifests to convert/);
     await assert.rejects(
       converted('../../deploy/chart/templates/_manifests.tpl'),
-      /is not valid YAML.*\n.*helm template/s,
+      /_manifests\.tpl:\d+: invalid YAML.*helm template/,
     );
     await assert.rejects(runAs(createFakeApi(), convert, {}), /kubectl etcd convert -f FILE/);
   });

@@ -8,6 +8,7 @@ import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, isValidOptionValue } from '
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
+import { quantityAdvice } from '../../files/spec-mistakes.ts';
 import {
   type Fields,
   isBoolean,
@@ -22,6 +23,9 @@ import {
 /** Reports a field that is dropped or changes its meaning. */
 export type Warn = (path: string, why: string) => void;
 
+/** Reports a value that neither API accepts. */
+export type Reject = (path: readonly (string | number)[], why: string) => void;
+
 export type Subject = {
   readonly fields: Fields;
   /** The names of the old and the new cluster. */
@@ -29,6 +33,7 @@ export type Subject = {
   readonly to: string;
   readonly namespace: string;
   readonly warn: Warn;
+  readonly reject: Reject;
   /** Whether the new cluster takes over the running one. Otherwise it starts empty. */
   readonly takesOver: boolean;
 };
@@ -46,7 +51,11 @@ const NOTES: Readonly<Record<string, string>> = {
 };
 
 export const warnUnconverted = (fields: Fields, warn: Warn, prefix = ''): void => {
-  for (const path of fields.rest()) warn(`${prefix}${path}`, NOTES[path] ?? DROPPED);
+  for (const path of fields.rest()) {
+    const type = fields.expected(path);
+    const note = Object.hasOwn(NOTES, path) ? NOTES[path] : undefined;
+    warn(`${prefix}${path}`, type === undefined ? (note ?? DROPPED) : `was dropped, because it must be ${type}`);
+  }
 };
 
 /** Takes the named fields of an object. Undefined if it has none of them. */
@@ -93,22 +102,37 @@ const convertImage = (container: Fields, at: string, warn: Warn): Pick<EtcdClust
   return { version, ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }) };
 };
 
-const quantities = (given: Readonly<Record<string, unknown>> | undefined): Record<string, string> | undefined =>
-  given === undefined ? undefined : Object.fromEntries(Object.entries(given).map(([name, one]) => [name, String(one)]));
+/** The old API also accepts a fraction without quotes, which this one does not. */
+const convertQuantity = (value: unknown, path: Parameters<Reject>[0], reject: Reject): string => {
+  const text = isQuantity(value) ? String(value) : JSON.stringify(value);
+  const advice = quantityAdvice(text, path.at(-1) === 'cpu');
+  if (advice !== undefined) reject(path, advice);
+  return text;
+};
 
-const convertContainer = ({ fields, warn }: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> => {
+const convertContainer = ({
+  fields,
+  warn,
+  reject,
+}: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> => {
   const path = 'spec.podTemplate.spec.containers';
   const containers = fields.take(path, isList)?.filter(isRecord) ?? [];
   for (const { name } of containers) {
     if (name !== 'etcd') warn(`${path}[${name}]`, `${DROPPED}; etcd is the only container of a member`);
   }
   const at = `${path}[etcd].`;
-  const etcd = trackFields(containers.find(({ name }) => name === 'etcd'));
+  const index = containers.findIndex(({ name }) => name === 'etcd');
+  const etcd = trackFields(containers[index]);
   etcd.take('name', isString);
-  const resources = omitUndefined({
-    requests: quantities(etcd.take('resources.requests', isRecord)),
-    limits: quantities(etcd.take('resources.limits', isRecord)),
-  });
+  const quantities = (kind: string): Record<string, string> | undefined => {
+    const given = etcd.take(`resources.${kind}`, isRecord);
+    const convertEntry = ([name, value]: [string, unknown]): [string, string] => [
+      name,
+      convertQuantity(value, [...path.split('.'), index, 'resources', kind, name], reject),
+    ];
+    return given && Object.fromEntries(Object.entries(given).map(convertEntry));
+  };
+  const resources = omitUndefined({ requests: quantities('requests'), limits: quantities('limits') });
   const image = convertImage(etcd, at, warn);
   warnUnconverted(etcd, warn, at);
   return { ...image, ...(Object.keys(resources).length === 0 ? {} : { resources }) };
@@ -138,18 +162,22 @@ const convertPodSettings = (subject: Subject) => {
 
 type Storage = { readonly storage: NonNullable<EtcdClusterSpec['storage']>; readonly limited: boolean };
 
-const convertStorage = ({ fields, warn }: Subject, needsVolume: boolean): Storage => {
+const convertStorage = ({ fields, warn, reject }: Subject, needsVolume: boolean): Storage => {
+  const takeSize = (path: string): string | undefined => {
+    const value = fields.take(path, isQuantity);
+    return value === undefined ? undefined : convertQuantity(value, path.split('.'), reject);
+  };
   const claimed = 'spec.storage.volumeClaimTemplate.spec';
   const directory = 'spec.storage.emptyDir';
   if (!fields.has(directory)) {
-    const size = String(fields.take(`${claimed}.resources.requests.storage`, isQuantity) ?? DEFAULT_SIZE);
+    const size = takeSize(`${claimed}.resources.requests.storage`) ?? DEFAULT_SIZE;
     const isUsual = (value: unknown): value is unknown => JSON.stringify(value) === '["ReadWriteOnce"]';
     fields.take(`${claimed}.accessModes`, isUsual);
     const storageClassName = fields.take(`${claimed}.storageClassName`, isString);
     return { storage: omitUndefined({ size, storageClassName }), limited: true };
   }
-  const limit = fields.take(`${directory}.sizeLimit`, isQuantity);
-  const size = String(limit ?? DEFAULT_SIZE);
+  const limit = takeSize(`${directory}.sizeLimit`);
+  const size = limit ?? DEFAULT_SIZE;
   const requested = fields.take(`${directory}.medium`, isString) === 'Memory';
   if (requested && !needsVolume) {
     if (limit === undefined) warn(directory, `has no sizeLimit; members get ${size} of memory for their data`);
@@ -266,7 +294,14 @@ const convertSecurity = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'
     ...(operator && { operatorClientSecretRef: ref(operator) }),
   };
   const tls = { ...(client && { client }), ...(peerSecret && { peer: { secretRef: ref(peerSecret) } }) };
-  const auth = fields.take('spec.security.enableAuth', isBoolean) === true && client !== undefined;
+  const wantsAuth = fields.take('spec.security.enableAuth', isBoolean) === true;
+  const auth = wantsAuth && client !== undefined;
+  if (wantsAuth && !auth) {
+    warn(
+      'spec.security.enableAuth',
+      `was dropped, so the new cluster accepts any client. Authentication requires TLS: set ${at}.serverSecret and convert again`,
+    );
+  }
   return { ...(Object.keys(tls).length === 0 ? {} : { tls }), ...(auth ? { auth: convertAuth(subject) } : {}) };
 };
 

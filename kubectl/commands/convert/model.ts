@@ -1,10 +1,10 @@
 /** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, for `kubectl etcd convert`. */
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { type Fields, isList, isRecord, isString, trackFields } from '../../util/fields.ts';
-import { convertClusterSpec, convertStore, takeFields, type Warn, warnUnconverted } from './cluster.ts';
+import { type Fields, isRecord, isString, trackFields, withoutNulls } from '../../util/fields.ts';
+import { convertClusterSpec, convertStore, type Reject, takeFields, type Warn, warnUnconverted } from './cluster.ts';
 
-const OLD_VERSION = 'etcd.aenix.io/v1alpha1';
+export const OLD_VERSION = 'etcd.aenix.io/v1alpha1';
 
 export type Manifest = {
   readonly apiVersion: string;
@@ -13,10 +13,14 @@ export type Manifest = {
   readonly spec: Readonly<Record<string, unknown>>;
 };
 
+type InputError = { readonly object: number; readonly path: Parameters<Reject>[0]; readonly message: string };
+
 export type Conversion = {
   readonly manifests: readonly Manifest[];
   /** One sentence for each field that was dropped or changed its meaning, and for the objects that were skipped. */
   readonly warnings: readonly string[];
+  /** Mistakes in the input, by the index of the object. The manifests are incomplete if there are any. */
+  readonly errors: readonly InputError[];
 };
 
 /** Metadata that the API server sets, which is not part of the desired state. */
@@ -39,15 +43,16 @@ type OldObject = {
   readonly name: string;
   readonly fields: Fields;
   readonly warn: Warn;
+  readonly reject: Reject;
   readonly takesOver: boolean;
 };
 type Rename = (cluster: string) => string;
 
-const convertCluster = ({ name, fields, warn, takesOver }: OldObject, rename: Rename): Manifest => {
+const convertCluster = ({ name, fields, warn, reject, takesOver }: OldObject, rename: Rename): Manifest => {
   const to = rename(name);
   const metadata = convertMetadata(fields, to);
   const namespace = String(metadata.namespace ?? 'NAMESPACE');
-  const spec = convertClusterSpec({ fields, from: name, to, namespace, warn, takesOver });
+  const spec = convertClusterSpec({ fields, from: name, to, namespace, warn, reject, takesOver });
   return { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec };
 };
 
@@ -105,35 +110,38 @@ const inlineSchedules = (manifests: readonly Manifest[]): Manifest[] => {
   return all.filter((manifest) => !moved.has(manifest));
 };
 
-/** `kubectl get -o yaml` prints several objects as one list. */
-const flattenLists = (document: unknown): readonly unknown[] =>
-  isRecord(document) && isList(document.items) ? document.items.flatMap(flattenLists) : [document];
-
 /**
  * `suffix` is appended to cluster names. The new cluster needs a different name to run next to the old one, because the
  * Service with the old name has a different purpose here, and the old Services select every Pod labelled with the old
  * name.
  */
-export const convert = (documents: readonly unknown[], suffix: string, takesOver = false): Conversion => {
+export const convert = (objects: readonly unknown[], suffix: string, takesOver = false): Conversion => {
   const warnings: string[] = [];
+  const errors: InputError[] = [];
   const others: string[] = [];
   const rename: Rename = (cluster) => withNameSuffix(cluster, suffix, MAX_CLUSTER_NAME_LENGTH);
-  const manifests = documents.flatMap(flattenLists).flatMap((document): Manifest[] => {
-    if (document === null) return [];
-    const fields = trackFields(document);
+  const manifests = objects.flatMap((value, object): Manifest[] => {
+    const fields = trackFields(withoutNulls(value));
     const [version, kind, name] = ['apiVersion', 'kind', 'metadata.name'].map((path) => fields.take(path, isString));
-    const conversion = version === OLD_VERSION && kind !== undefined ? CONVERSIONS[kind] : undefined;
-    if (conversion === undefined || kind === undefined || name === undefined) {
-      others.push(`${kind ?? 'an object without a kind'} ${name ?? 'without a name'}`);
+    const title = `${kind ?? 'an object without a kind'} ${name ?? 'without a name'}`;
+    if (version !== OLD_VERSION) {
+      others.push(title);
       return [];
     }
-    const warn: Warn = (path, why) => void warnings.push(`${kind} ${name}: ${path} ${why}.`);
-    const manifest = conversion({ kind, name, fields, warn, takesOver }, rename);
+    const reject: Reject = (path, why) =>
+      void errors.push({ object, path, message: `${title}: ${path.join('.')} ${why}.` });
+    const conversion = kind !== undefined && Object.hasOwn(CONVERSIONS, kind) ? CONVERSIONS[kind] : undefined;
+    if (conversion === undefined) reject(['kind'], `must be one of ${Object.keys(CONVERSIONS).join(', ')}`);
+    if (name === undefined)
+      reject(['metadata', 'name'], 'must be set, in quotes if it looks like a number or a boolean');
+    if (conversion === undefined || kind === undefined || name === undefined) return [];
+    const warn: Warn = (path, why) => void warnings.push(`${title}: ${path} ${why}.`);
+    const manifest = conversion({ kind, name, fields, warn, reject, takesOver }, rename);
     warnUnconverted(fields, warn);
     return [manifest];
   });
   if (others.length > 0) {
     warnings.push(`Skipped, because only ${OLD_VERSION} kinds are converted: ${others.join(', ')}.`);
   }
-  return { manifests: inlineSchedules(manifests), warnings };
+  return { manifests: inlineSchedules(manifests), warnings, errors };
 };

@@ -44,7 +44,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>, o
     signal: new AbortController().signal,
     now: Date.now,
     pause: startPods,
-    readText: () => assert.fail('no file is needed'),
+    readFiles: () => assert.fail('no file is needed'),
     connect: async () => ({
       kube: fake.kube,
       namespace,

@@ -30,7 +30,7 @@ const runPlan = (words: string, user: User = {}) => {
 };
 
 const fileWith = (name: string, spec: Partial<EtcdCluster['spec']>): string =>
-  JSON.stringify({ apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name }, spec });
+  JSON.stringify({ apiVersion: 'etcd-operator.cozystack.io/v1alpha2', kind: 'EtcdCluster', metadata: { name }, spec });
 
 describe('kubectl etcd plan', () => {
   it('shows the restart order and changes nothing', async () => {

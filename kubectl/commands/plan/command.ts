@@ -243,7 +243,7 @@ export const plan: Command = {
     name: '[field=value...]',
     description: 'Spec fields to set, such as replicas=5 or storage.size=20Gi; null removes a field',
   },
-  options: [{ flags: '-f, --filename <file>', description: 'File with the modified EtcdCluster, or - for stdin' }],
+  options: [{ flags: '-f, --filename <file>', description: 'File or directory with the EtcdCluster, or - for stdin' }],
   helpFooter: `
 This command is read-only.
 

@@ -3,20 +3,24 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcl
 import type { CommandArgs, CommandContext, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import type { NotShown } from '../../cluster/observed.ts';
+import { findSpecMistakes } from '../../files/spec-mistakes.ts';
+import { withoutNulls } from '../../util/fields.ts';
 import {
   applyMergePatch,
   classifyDryRunError,
-  findEtcdClusters,
   findFieldManager,
   type Patch,
   parseAssignments,
   parseWarnings,
 } from './edit.ts';
+import { readClusterFile } from './file.ts';
 
-export type Edit = { readonly name: string; readonly namespace: string } & (
-  | { readonly etcdCluster: EtcdCluster }
-  | { readonly patch: Patch }
-);
+export type Edit = {
+  readonly name: string;
+  readonly namespace: string;
+  /** Values that the schema rejects, each with what to write instead. */
+  readonly mistakes: readonly string[];
+} & ({ readonly etcdCluster: EtcdCluster } | { readonly patch: Patch });
 
 const USAGE = 'Specify a file with -f, or a cluster and its new values: kubectl etcd plan demo replicas=5';
 
@@ -25,23 +29,13 @@ export const parseEdit = async (ctx: CommandContext, args: CommandArgs, namespac
   const path = options.filename;
   if (typeof path === 'string') {
     if (name !== undefined) throw new CommandError(`With -f, the cluster name is taken from the file. Omit ${name}.`);
-    const source = await ctx.readText(path).catch((error: Error) => {
-      throw new CommandError(`${path} cannot be read: ${error.message}`);
-    });
-    const documents = (await import('yaml')).parseAllDocuments(source).map((one) => {
-      if (one.errors[0] !== undefined) throw new CommandError(`${path} is not valid YAML: ${one.errors[0].message}`);
-      return one.toJS() as unknown;
-    });
-    const [etcdCluster, second] = findEtcdClusters(documents);
-    if (etcdCluster?.metadata.name === undefined)
-      throw new CommandError(`${path} contains no EtcdCluster with a name.`);
-    if (second !== undefined) throw new CommandError(`${path} contains more than one EtcdCluster. Pass one at a time.`);
-    return { name: etcdCluster.metadata.name, namespace: etcdCluster.metadata.namespace ?? namespace, etcdCluster };
+    const file = await readClusterFile(ctx, path);
+    return { ...file, namespace: file.etcdCluster.metadata.namespace || namespace };
   }
   if (name === undefined || rest.length === 0) throw new CommandError(USAGE);
   const edit = parseAssignments(rest);
   if ('wrong' in edit) throw new CommandError(`${edit.wrong} is not of the form field=value. ${USAGE}`);
-  return { name, namespace, patch: edit.patch };
+  return { name, namespace, patch: edit.patch, mistakes: findSpecMistakes(edit.patch).map(({ message }) => message) };
 };
 
 export type DryRunResult =
@@ -72,11 +66,12 @@ export const validateEdit = async (
     return { spec: (JSON.parse(stdout) as EtcdCluster).spec, warnings: parseWarnings(stderr), notShown: [] };
   }
   const why = classifyDryRunError(stderr);
+  if (why.is !== 'failure' && edit.mistakes.length > 0) return { refusal: edit.mistakes.join('. ') };
   if (why.is === 'refusal') return { refusal: why.message };
   if (why.is === 'failure') throw new CommandError(`The dry run failed: ${why.message}`);
   const spec =
     'etcdCluster' in edit
-      ? edit.etcdCluster.spec
+      ? withoutNulls(edit.etcdCluster.spec)
       : (applyMergePatch(live?.spec, edit.patch) as unknown as EtcdClusterSpec);
   const missingPermission = `you lack permission to ${why.verb} etcdclusters in namespace ${edit.namespace}`;
   return {

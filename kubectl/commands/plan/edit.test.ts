@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { applyMergePatch, classifyDryRunError, findEtcdClusters, findFieldManager, parseAssignments } from './edit.ts';
+import { applyMergePatch, classifyDryRunError, findFieldManager, parseAssignments } from './edit.ts';
 
 describe('field=value arguments', () => {
   it('become one merge patch, in which null removes a field', () => {
@@ -29,14 +29,6 @@ describe('field=value arguments', () => {
       assert.deepEqual(parseAssignments(['version=3.6.17', wrong]), { wrong });
     }
   });
-});
-
-it('finds EtcdClusters among other objects, and in lists', () => {
-  const etcdCluster = { kind: 'EtcdCluster', metadata: { name: 'demo' } };
-  assert.deepEqual(
-    findEtcdClusters([null, { kind: 'Secret' }, etcdCluster, { kind: 'List', items: [etcdCluster, {}] }]),
-    [etcdCluster, etcdCluster],
-  );
 });
 
 describe('the field manager of a dry run', () => {

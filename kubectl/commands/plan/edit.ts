@@ -54,12 +54,6 @@ const combinePatches = (a: Patch, b: Patch): Patch => ({
   ),
 });
 
-/** The EtcdClusters among the documents of a file. */
-export const findEtcdClusters = (documents: readonly unknown[]): readonly EtcdCluster[] =>
-  documents
-    .flatMap((one) => (isObject(one) && one.kind === 'List' && Array.isArray(one.items) ? one.items : [one]))
-    .filter((one): one is EtcdCluster => isObject(one) && one.kind === 'EtcdCluster' && isObject(one.metadata));
-
 /** Extracts the API server's warnings, such as those about unknown fields. */
 export const parseWarnings = (text: string): readonly string[] =>
   [...text.matchAll(/^Warning: (.+)$/gm)]

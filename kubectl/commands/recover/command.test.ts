@@ -68,7 +68,7 @@ const run = async (harness: Harness, { answer, options = {}, leavesAt, atFirst }
       if (leavesAt?.test(text)) ended.abort();
     },
     ask: async () => await answer?.(harness),
-    readText: () => assert.fail('no file is needed'),
+    readFiles: () => assert.fail('no file is needed'),
     connect: async () => ({
       kube: withQuorumOverride(harness.server.kube, () => (pauses < 2 ? atFirst : undefined)),
       namespace: 'team-a',

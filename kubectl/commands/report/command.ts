@@ -111,8 +111,8 @@ const manifests = async (resource: Resource, found: Read<readonly KubeObject[]>)
   const path = `objects/${resource.plural}.yaml`;
   if (!found.known) return [{ path, content: found }];
   if (found.value.length === 0) return [];
-  const { stringify } = await import('yaml');
-  return [{ path, content: known(found.value.map((one) => stringify(one, { lineWidth: 0 })).join('---\n')) }];
+  const { toYaml } = await import('../../files/print.ts');
+  return [{ path, content: known(found.value.map(toYaml).join('---\n')) }];
 };
 
 /** Limits per log. The most recent lines are usually the relevant ones. */
