@@ -92,6 +92,8 @@ export const ANNOTATIONS = {
    * the spec.
    */
   metadata: `${GROUP}/applied-metadata`,
+  /** On a Pod: the annotations for node autoscalers that the controller has set, as JSON. Any others are the user's. */
+  eviction: `${GROUP}/applied-eviction`,
   /** On a Pod: ID of the container whose cluster ID, member ID and revision the controller last verified. */
   verifiedContainer: `${GROUP}/verified-container`,
   /** On a Pod that restores a snapshot: the snapshot's location and the hash of the Pod's template. */
@@ -159,6 +161,12 @@ export const ANNOTATIONS = {
   eventOperation: `${GROUP}/operation`,
   /** On the Event that ends a membership change: its outcome, such as `joined` or `abandoned`. */
   eventOutcome: `${GROUP}/outcome`,
+} as const;
+
+/** The Pod annotations with which cluster-autoscaler and Karpenter decide whether they may remove a node. */
+export const EVICTION_ANNOTATIONS = {
+  safeToEvict: 'cluster-autoscaler.kubernetes.io/safe-to-evict',
+  doNotDisrupt: 'karpenter.sh/do-not-disrupt',
 } as const;
 
 /** Added before the controller creates a member's Pod and volume, and removed when both are gone. */

@@ -31,6 +31,8 @@ export const REASONS = {
   Adding: 'A member is being added. Wait for it to join.',
   Removing: 'A member is being removed. Wait for this to finish.',
   Replacing: 'A member is being replaced. Wait for this to finish.',
+  ChangeAbandoned:
+    'The operator abandoned a membership change that was no longer needed or no longer safe, and starts a new one if necessary. No action is needed.',
   MemberListOrphan:
     'etcd lists a member of this cluster whose Kubernetes objects no longer exist. Wait for the operator to remove it from the member list.',
   Leaving: 'The member is leaving the cluster. Wait for this to finish.',
@@ -131,7 +133,7 @@ export const REASONS = {
 
   // Problems in Kubernetes
   Unschedulable:
-    'The Pod cannot be scheduled on any node. Free up capacity, or change resources, affinity, tolerations or nodeSelector in the spec.',
+    'The Pod cannot be scheduled on any node. Unless an autoscaler is adding one, free up capacity, or change resources, affinity, tolerations or nodeSelector in the spec.',
   VolumeNotProvisioned:
     'Kubernetes cannot provision the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
   VolumeGrowing: 'Kubernetes is expanding the volumes while the members keep running. Wait for this to finish.',
@@ -142,6 +144,8 @@ export const REASONS = {
     'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the spec.',
   PodRefused:
     'A ResourceQuota, LimitRange, admission webhook or policy rejected the Pod or volume. See the message for details.',
+  ReadFailed:
+    'The operator cannot read an object from the API server, and changes nothing until it can. See the message for details.',
   WriteRefused:
     'The API server rejected a write from the operator, which may lack a permission. See the message for details.',
   NodeLost:
@@ -341,6 +345,7 @@ export type InformationalReason = Extract<
   | 'Settled'
   | 'QuorumHealthy'
   | 'Removed'
+  | 'ChangeAbandoned'
   | 'LeaderMoved'
   | 'PolicyKept'
   | 'CertificatesValid'

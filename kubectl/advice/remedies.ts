@@ -153,7 +153,7 @@ const GROUPS = [
     suggest: checkOperator,
   },
   {
-    reasons: ['NotReported', 'WriteRefused', 'InvariantBroken'],
+    reasons: ['NotReported', 'ReadFailed', 'WriteRefused', 'InvariantBroken'],
     suggest: checkOperator,
     page: 'docs/runbooks/operator-down.md',
   },

@@ -56,7 +56,7 @@ describe('the timeline', () => {
     });
     const events = [
       annotated(event('Adding', 'scaling up', '03:00:00'), { do: 'BeginOperation' }),
-      annotated(event('Settled', 'gave up', '03:00:05'), { do: 'EndOperation', outcome: 'abandoned' }),
+      annotated(event('ChangeAbandoned', 'gave up', '03:00:05'), { do: 'EndOperation', outcome: 'abandoned' }),
     ];
     assert.deepEqual(lines(events), ['03:00:00       5 s  AddMember demo-1: scaling up; abandoned']);
   });

@@ -45,6 +45,7 @@ const COVERED_REASONS = new Set<string>([
   'Serving',
   'Proving',
   'Settled',
+  'ChangeAbandoned',
   'Restoring',
   'RestoreVerifying',
   'Recovering',
@@ -74,7 +75,7 @@ const START_REASONS = new Set<string>([
   'MemberListOrphan',
   'TakingOver',
 ] satisfies Reason[]);
-const END_REASONS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
+const END_REASONS = new Set<string>(['Settled', 'Removed', 'ChangeAbandoned'] satisfies Reason[]);
 
 /** Finds the next event that ends the same operation. */
 const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence): Occurrence | undefined => {

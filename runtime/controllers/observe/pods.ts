@@ -1,6 +1,6 @@
 /** Observes a member's Pod: its container, node and annotations, and the status of etcd in it. */
 import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, CONTAINER, LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import { ANNOTATIONS, CONTAINER, EVICTION_ANNOTATIONS, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { unknown } from '../../core/cluster/fact.ts';
 import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -112,6 +112,9 @@ export const observedPod = async (
     templateHash: metadata.annotations?.[ANNOTATIONS.template],
     restartHash: metadata.annotations?.[ANNOTATIONS.restart],
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
+    eviction: Object.fromEntries(
+      [...Object.values(EVICTION_ANNOTATIONS), ANNOTATIONS.eviction].map((key) => [key, metadata.annotations?.[key]]),
+    ),
     verifiedContainer: metadata.annotations?.[ANNOTATIONS.verifiedContainer],
     container,
     unreadyOther: unreadyOther(pod),

@@ -41,7 +41,7 @@ export type ObservedContainer = {
  * taint) confirm that the machine is off.
  */
 export type ObservedNode =
-  /** A drain first cordons the node and then evicts its Pods. */
+  /** A drain first cordons the node, or taints it if an autoscaler removes it, and then evicts its Pods. */
   | { readonly is: 'ready'; readonly cordoned?: true }
   | { readonly is: 'notReady'; readonly since: Instant }
   | { readonly is: 'outOfService' }
@@ -102,6 +102,8 @@ export type ObservedPod = {
   readonly restartHash: string | undefined;
   /** The labels and annotations last copied from the template. Absent on Pods created by older operator versions. */
   readonly metadata: string | undefined;
+  /** Its annotations for node autoscalers and the controller's record of them. Absent in simulations. */
+  readonly eviction?: Readonly<Record<string, string | undefined>> | undefined;
   /** ID of the container start whose identity was last verified. */
   readonly verifiedContainer: string | undefined;
   readonly container: ObservedContainer;
@@ -425,6 +427,8 @@ export type Observed = {
   readonly oldPeers?: readonly ObservedOldPeer[] | undefined;
   /** The status of the EtcdSnapshot that is taken before a takeover. Absent if there is none. */
   readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
+  /** Whether the volume exists on one node only. Only looked up if the cluster has exactly one volume. */
+  readonly hasLocalVolume?: Fact<boolean> | undefined;
   readonly budget: ObservedBudget | undefined;
   /** A PodDisruptionBudget with this cluster's name belongs to something else, and the controller leaves it alone. */
   readonly budgetTaken?: true | undefined;
@@ -447,7 +451,7 @@ export type Observed = {
   readonly restores?: readonly ObservedRestore[] | undefined;
   /** Absent if this cluster has no unfinished EtcdDefrag. */
   readonly defrags?: readonly ObservedDefrag[] | undefined;
-  /** The EtcdSnapshot that is in progress. Only looked up if there is an EtcdDefrag. */
+  /** The EtcdSnapshot that is in progress. */
   readonly snapshotting?: string | undefined;
   /** The controller's own image, from which seed Pods run the agent. Absent if it is unknown. */
   readonly agentImage?: string | undefined;

@@ -128,7 +128,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
     case 'EndOperation':
       return {
         type: step.outcome === 'abandoned' ? 'Warning' : 'Normal',
-        reason: step.outcome === 'removed' ? 'Removed' : 'Settled',
+        reason: step.outcome === 'abandoned' ? 'ChangeAbandoned' : step.outcome === 'removed' ? 'Removed' : 'Settled',
         message: `${step.kind} ${step.target}: ${step.outcome}`,
       };
     case 'Defragment':
