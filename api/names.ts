@@ -141,6 +141,13 @@ export const ANNOTATIONS = {
   /** On an EtcdSnapshot: each new value requests a restore test. */
   prove: `${GROUP}/prove`,
   /**
+   * On an EtcdSnapshot, EtcdRestore and EtcdDefrag: the UID under which it ran and its result, as JSON. Backup tools
+   * preserve it, so a recreated object does not run again.
+   */
+  origin: `${GROUP}/origin`,
+  /** On a Job: a hash of its Pod template. A Job that cannot start is recreated when the template changes. */
+  jobTemplate: `${GROUP}/job-template-hash`,
+  /**
    * Set by the user on an EtcdCluster to allow its deletion even though that deletes members created by another
    * operator.
    */

@@ -256,7 +256,10 @@ export const REASONS = {
     "etcd cannot start on the snapshot's data, so the operator changed nothing. Restore a different snapshot.",
   SnapshotStored: 'The snapshot is stored and verified, and its manifest is written. No action is needed.',
   SnapshotRunning: 'The snapshot is being taken. Wait; status.progress shows the progress.',
-  SnapshotJobWaiting: "The Job's Pod is not starting. See the message for the cause.",
+  SnapshotJobWaiting:
+    'The Job or its Pod was rejected, or the Pod is not starting. Fix the cause in the message; the snapshot then starts automatically.',
+  Recreated:
+    'The object is a copy of an earlier EtcdSnapshot, EtcdRestore or EtcdDefrag, for example from a Velero backup, so it does not run again. To run it, create a new one as described in the message.',
   SnapshotMissing:
     'The snapshot is not in the store: it was deleted, or the bucket, key or path is wrong. Use a different snapshot, or take a new one.',
   SnapshotTooNew:
@@ -293,6 +296,8 @@ export const REASONS = {
     'spec.backup was removed, so the operator no longer takes snapshots of this EtcdCluster. No action is needed.',
   BackupPending: 'No snapshot has been taken yet. Wait; if this persists, check the Active condition.',
   BackupFailed: 'The last snapshot failed. Fix the cause in the message; the next snapshot is taken on schedule.',
+  BackupBlocked:
+    'A scheduled snapshot cannot start, because an object was rejected or its Pod is not starting. Fix the cause in the message; the snapshot then starts automatically.',
   BackupOverdue:
     'The last good snapshot is more than two schedule intervals old. Check the conditions of the EtcdCluster and its snapshots.',
   ProofRunning: 'The operator is testing the snapshot by restoring it into a temporary etcd. Wait for the result.',

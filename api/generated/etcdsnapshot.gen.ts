@@ -456,6 +456,10 @@ export interface EtcdSnapshotStatus {
    */
   storeProxy?: EtcdSnapshotStoreProxy;
   /**
+   * Since when the Pod of the snapshot or its restore test cannot be created or started. The Ready or Proven condition has the cause.
+   */
+  blockedSince?: string;
+  /**
    * The Job that takes the snapshot.
    */
   jobName?: string;

@@ -31,6 +31,10 @@ rules:
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcddefragpolicies/status, etcddefrags/status, etcdrestores/status, etcdsnapshots/status, etcdsnapshotschedules/status]
     verbs: [patch]
+  # To record in an annotation that a request has run, so that it does not run again after a backup tool recreates it.
+  - apiGroups: [etcd-operator.cozystack.io]
+    resources: [etcddefrags, etcdrestores, etcdsnapshots]
+    verbs: [patch]
   # Jobs take snapshots and run restore tests, and their Pods have no permissions. The controller deletes a restore
   # test's Job after recording the result.
   - apiGroups: [batch]
@@ -95,7 +99,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [delete]
-  # The controller lists the Events of a pending volume, because only they show the cause.
+  # The controller lists the Events of a pending volume, Job or Pod, because only they show the cause.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list, patch]

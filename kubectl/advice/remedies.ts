@@ -321,7 +321,7 @@ const GROUPS = [
     page: RESTORES,
   },
   {
-    reasons: ['BackupFailed', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
+    reasons: ['BackupFailed', 'BackupBlocked', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
     suggest: checkStore,
     page: 'docs/runbooks/backup-unhealthy.md',
   },
@@ -339,6 +339,7 @@ const GROUPS = [
       'ProofBlocked',
       'SnapshotRunning',
       'SnapshotJobWaiting',
+      'Recreated',
       'SnapshotFailed',
       'SnapshotDiffers',
       'SnapshotUnrestorable',
