@@ -159,6 +159,26 @@ export const ETCD_OPTIONS = {
     expected: 'a whole number of operations from 1 to 100000',
     defaultValue: 128,
   },
+  watchProgressNotifyInterval: {
+    key: 'watch-progress-notify-interval',
+    keyByMinor: { '3.5': 'experimental-watch-progress-notify-interval' },
+    ...duration(
+      'watchProgressNotifyInterval',
+      'How often etcd reports the current revision to idle watches that request progress notifications, as those of kube-apiserver do. Defaults to 10m; kubeadm uses 5s. etcd raises values below 100ms to that minimum.',
+    ),
+    defaultValue: '10m',
+  },
+  tlsMinVersion: {
+    key: 'tls-min-version',
+    schema: {
+      type: 'string',
+      enum: ['TLS1.2', 'TLS1.3'],
+      description:
+        'Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS. Defaults to TLS1.2. Requires etcd 3.5.8 or later.',
+    },
+    expected: 'TLS1.2 or TLS1.3',
+    defaultValue: 'TLS1.2',
+  },
 } as const satisfies Readonly<Record<string, EtcdOption>>;
 
 /** The options that are set, in table order so that equal options produce identical files. */
@@ -177,6 +197,9 @@ export const configEntry = (
   keyByMinor?.[minor] ?? key,
   encode === undefined ? value : encode(String(value)),
 ];
+
+/** The flags that set an option in `spec.extraArgs`. Each is accepted for every version of etcd. */
+export const flagsOf = ({ key, keyByMinor = {} }: EtcdOption): readonly string[] => [key, ...Object.values(keyByMinor)];
 
 /** Whether the value is valid for the option. */
 export const isValidOptionValue = ({ schema }: EtcdOption, value: number | string): boolean => {

@@ -80,7 +80,7 @@ export const REASONS = {
   TlsRemovalRefused:
     'The spec would disable TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. Follow the instructions in the message.',
   NamesRefused:
-    'The spec requests names from a ClusterIssuer that may belong to other namespaces, so the certificate is issued without them. Remove them, or use a namespaced Issuer.',
+    'The spec requests names from a ClusterIssuer or an external issuer that may belong to other namespaces, so the certificate is issued without them. Remove them, or use a namespaced Issuer.',
 
   // Certificates and credentials
   CertificatesValid: 'All certificates in use are valid, and none expires soon. No action is needed.',
@@ -126,10 +126,12 @@ export const REASONS = {
 
   // Gaps in TLS and authentication
   NothingExposed: 'The operator found no way to bypass the configured TLS and authentication. No action is needed.',
+  PasswordEndsWithNewline:
+    'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
   PeersUnprotected:
     'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer.',
   IssuerShared:
-    'Other namespaces can obtain certificates that the members accept. Use a namespaced Issuer in the field named in the message.',
+    'Other namespaces can obtain certificates that the members accept, or, with an external issuer, may be able to. Use a namespaced Issuer in the field named in the message.',
 
   // Problems in Kubernetes
   Unschedulable:
@@ -269,6 +271,10 @@ export const REASONS = {
     'The snapshot is encrypted, but the source references no key Secret, or that Secret lacks the matching key. Reference the Secret or add the key, as described in the message.',
   SnapshotNotEncrypted:
     'The source references a key Secret, but the snapshot is not encrypted. Remove encryption from the source. If the snapshot was originally encrypted, it has been overwritten, so use a different snapshot or take a new one.',
+  SnapshotHashMissing:
+    "The file is an etcd database without the hash that ends a snapshot, such as a copy of a member's member/snap/db. Use a snapshot if you have one; otherwise set skipHashCheck in the source.",
+  SnapshotFormatUnsupported:
+    'The file is neither an etcd snapshot nor a gzip file of one. Unpack it, or correct the key or path, as described in the message.',
   SnapshotKeyUnusable:
     'The encryption key Secret does not exist or has no usable key. Fix it as described in the message. A failed EtcdSnapshot is not retried, so create a new one.',
   SnapshotDamaged:

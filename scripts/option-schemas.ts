@@ -1,6 +1,6 @@
 /** Writes the schemas of etcd's options from api/etcd-options.ts into the definitions of EtcdCluster and EtcdMember. */
 import { Document, isCollection, parseDocument, type Range, visit, YAMLMap } from 'yaml';
-import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../api/etcd-options.ts';
+import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, flagsOf } from '../api/etcd-options.ts';
 
 const DEFINITIONS = ['xrds/etcdcluster.yaml', 'runtime/crds/etcdmember.yaml'];
 const SPEC = ['spec', 'versions', 0, 'schema', 'openAPIV3Schema', 'properties', 'spec'];
@@ -39,8 +39,8 @@ export const withOptions = (path: string, definition: string): string => {
   return replaceRange(definition, options.range, SCHEMAS);
 };
 
-const allowedValue = ({ key, schema }: EtcdOption): string => {
-  const value = `self['${key}']`;
+const allowedValue = (flag: string, { schema }: EtcdOption): string => {
+  const value = `self['${flag}']`;
   if (schema.type === 'integer') {
     return `${value}.matches('^[0-9]{1,16}$') && int(${value}) >= ${schema.minimum} && int(${value}) <= ${schema.maximum}`;
   }
@@ -55,13 +55,15 @@ const flagRules = (): readonly { readonly rule: string; readonly message: string
   const flags = options.map(({ key }) => key);
   return [
     {
-      rule: `self.all(flag, flag in ${quotedList([...flags, ...Object.keys(FIXED_FLAGS)])})`,
-      message: `spec.extraArgs supports only ${flags.join(', ')}; remove the other flags, which the operator manages. Use spec.tls for certificates and spec.auth for passwords`,
+      rule: `self.all(flag, flag in ${quotedList([...options.flatMap(flagsOf), ...Object.keys(FIXED_FLAGS)])})`,
+      message: `spec.extraArgs supports only ${flags.join(', ')}; remove the other flags, which cannot be set. Use spec.tls for certificates and spec.auth for passwords`,
     },
-    ...options.map((option) => ({
-      rule: `!('${option.key}' in self) || (${allowedValue(option)})`,
-      message: `spec.extraArgs has an invalid ${option.key}; use ${option.expected}`,
-    })),
+    ...options.flatMap((option) =>
+      flagsOf(option).map((flag) => ({
+        rule: `!('${flag}' in self) || (${allowedValue(flag, option)})`,
+        message: `spec.extraArgs has an invalid ${flag}; use ${option.expected}`,
+      })),
+    ),
     ...Object.entries(FIXED_FLAGS).map(([flag, value]) => ({
       rule: `!('${flag}' in self) || self['${flag}'] == '${value}'`,
       message: `spec.extraArgs has an invalid ${flag}; every member requires ${value}, so use that or remove the flag`,

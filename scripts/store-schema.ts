@@ -150,6 +150,12 @@ const snapshotRef = objectRef(
   'A complete EtcdSnapshot in the same namespace, whose status the stored data must match. An encrypted snapshot is decrypted with the Secret that encrypted it, or with the one specified in encryption.',
 );
 
+const skipHashCheck: Schema = {
+  type: 'boolean',
+  description:
+    "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.",
+};
+
 /** @param orSnapshot whether an EtcdSnapshot may be referenced instead of a store */
 const storeSchema = (field: StoreField, orSnapshot: boolean): Schema => {
   const choices = [...(orSnapshot ? ['snapshotRef'] : []), ...Object.keys(KINDS)];
@@ -165,6 +171,7 @@ const storeSchema = (field: StoreField, orSnapshot: boolean): Schema => {
       ...(orSnapshot ? { snapshotRef } : {}),
       ...Object.fromEntries(Object.entries(KINDS).map(([kind, schema]) => [kind, schema(field)])),
       encryption: encryption(field),
+      ...(field.exact ? { skipHashCheck } : {}),
     },
   };
 };

@@ -79,7 +79,7 @@ spec:
                             description: Issuer of the certificate.
                             properties:
                               group: {type: string, maxLength: 253, description: API group of the issuer.}
-                              kind: {type: string, maxLength: 63, description: Issuer or ClusterIssuer.}
+                              kind: {type: string, maxLength: 63, description: Kind of the issuer.}
                               name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                           commonName: {type: string, maxLength: 64, description: Common name.}
                           dnsNames:

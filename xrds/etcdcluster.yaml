@@ -67,6 +67,12 @@ spec:
               message: >-
                 spec.tls.peer cannot be removed after bootstrap, because members would replicate in plaintext and accept
                 any process as a peer; revert the change, or restore a snapshot into a new EtcdCluster
+            # Older versions ignore the setting and would still accept TLS 1.2.
+            - rule: >-
+                !self.spec.version.matches(r'^3\.5\.[0-7]$') || (self.spec.?options.?tlsMinVersion.orValue('') != 'TLS1.3' &&
+                self.spec.?extraArgs[?'tls-min-version'].orValue('') != 'TLS1.3')
+              fieldPath: .spec.version
+              message: spec.options.tlsMinVersion requires etcd 3.5.8 or later; raise spec.version, or remove the option
             # Mutual TLS may be disabled, but not as a side effect: the issuer is easily forgotten when switching to cert-manager.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
@@ -367,6 +373,7 @@ spec:
                                   required: [name]
                                   properties:
                                     name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            skipHashCheck: {type: boolean, description: "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it."}
                 takeover:
                   type: object
                   description: >-
@@ -494,6 +501,7 @@ spec:
                               required: [name]
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        skipHashCheck: {type: boolean, description: "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it."}
                     clusterID:
                       type: string
                       maxLength: 16
@@ -1512,6 +1520,25 @@ spec:
                       description: >-
                         Maximum number of operations per transaction. Defaults to 128. A large transaction delays all
                         other requests.
+                    watchProgressNotifyInterval:
+                      type: string
+                      maxLength: 20
+                      pattern: ^([0-9]{1,3}(ms|s|m|h)){1,2}$
+                      description: >-
+                        How often etcd reports the current revision to idle watches that request progress notifications,
+                        as those of kube-apiserver do. Defaults to 10m; kubeadm uses 5s. etcd raises values below 100ms
+                        to that minimum.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$')
+                          message: spec.options.watchProgressNotifyInterval must be a duration such as 5s or 1m30s
+                    tlsMinVersion:
+                      type: string
+                      enum:
+                        - TLS1.2
+                        - TLS1.3
+                      description: >-
+                        Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS.
+                        Defaults to TLS1.2. Requires etcd 3.5.8 or later.
                 extraArgs:
                   type: object
                   maxProperties: 32
@@ -1523,13 +1550,14 @@ spec:
                     - rule: >-
                         self.all(flag, flag in ['quota-backend-bytes', 'auto-compaction-mode',
                         'auto-compaction-retention', 'snapshot-count', 'max-request-bytes', 'log-level',
-                        'election-timeout', 'max-txn-ops', 'experimental-initial-corrupt-check',
-                        'strict-reconfig-check'])
+                        'election-timeout', 'max-txn-ops', 'watch-progress-notify-interval',
+                        'experimental-watch-progress-notify-interval', 'tls-min-version',
+                        'experimental-initial-corrupt-check', 'strict-reconfig-check'])
                       message: >-
                         spec.extraArgs supports only quota-backend-bytes, auto-compaction-mode,
                         auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout,
-                        max-txn-ops; remove the other flags, which the operator manages. Use spec.tls for certificates
-                        and spec.auth for passwords
+                        max-txn-ops, watch-progress-notify-interval, tls-min-version; remove the other flags, which
+                        cannot be set. Use spec.tls for certificates and spec.auth for passwords
                     - rule: >-
                         !('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') &&
                         int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)
@@ -1566,6 +1594,18 @@ spec:
                         !('max-txn-ops' in self) || (self['max-txn-ops'].matches('^[0-9]{1,16}$') &&
                         int(self['max-txn-ops']) >= 1 && int(self['max-txn-ops']) <= 100000)
                       message: spec.extraArgs has an invalid max-txn-ops; use a whole number of operations from 1 to 100000
+                    - rule: >-
+                        !('watch-progress-notify-interval' in self) ||
+                        (self['watch-progress-notify-interval'].matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$'))
+                      message: spec.extraArgs has an invalid watch-progress-notify-interval; use a duration such as 5s or 1m30s
+                    - rule: >-
+                        !('experimental-watch-progress-notify-interval' in self) ||
+                        (self['experimental-watch-progress-notify-interval'].matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$'))
+                      message: >-
+                        spec.extraArgs has an invalid experimental-watch-progress-notify-interval; use a duration such
+                        as 5s or 1m30s
+                    - rule: "!('tls-min-version' in self) || (self['tls-min-version'] in ['TLS1.2', 'TLS1.3'])"
+                      message: spec.extraArgs has an invalid tls-min-version; use TLS1.2 or TLS1.3
                     - rule: >-
                         !('experimental-initial-corrupt-check' in self) || self['experimental-initial-corrupt-check'] ==
                         'true'
@@ -1649,26 +1689,62 @@ spec:
                               type: object
                               required: [name]
                               description: Issuer of the server certificate.
+                              x-kubernetes-validations:
+                                - rule: >-
+                                    self.?group.orValue('cert-manager.io') != 'cert-manager.io' || self.kind in
+                                    ['Issuer', 'ClusterIssuer']
+                                  fieldPath: .kind
+                                  message: >-
+                                    spec.tls.client.certManager.serverIssuerRef.kind must be Issuer or
+                                    ClusterIssuer; for an external issuer, also set group
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
-                                  enum: [Issuer, ClusterIssuer]
-                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
+                                  maxLength: 63
+                                  pattern: ^[A-Z][A-Za-z0-9]*$
+                                  description: >-
+                                    Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external
+                                    issuer.
+                                group:
+                                  type: string
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                                  description: >-
+                                    API group of an external issuer, which is restricted like a ClusterIssuer. Defaults
+                                    to cert-manager.io.
                             operatorClientIssuerRef:
                               type: object
                               required: [name]
                               description: >-
                                 Issuer of the operator's client certificate. Setting it enables mutual TLS, so members
                                 reject clients without a certificate from this issuer.
+                              x-kubernetes-validations:
+                                - rule: >-
+                                    self.?group.orValue('cert-manager.io') != 'cert-manager.io' || self.kind in
+                                    ['Issuer', 'ClusterIssuer']
+                                  fieldPath: .kind
+                                  message: >-
+                                    spec.tls.client.certManager.operatorClientIssuerRef.kind must be Issuer or
+                                    ClusterIssuer; for an external issuer, also set group
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
-                                  enum: [Issuer, ClusterIssuer]
-                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
+                                  maxLength: 63
+                                  pattern: ^[A-Z][A-Za-z0-9]*$
+                                  description: >-
+                                    Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external
+                                    issuer.
+                                group:
+                                  type: string
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                                  description: >-
+                                    API group of an external issuer, which is restricted like a ClusterIssuer. Defaults
+                                    to cert-manager.io.
                             dnsNames:
                               type: array
                               maxItems: 32
@@ -1725,6 +1801,12 @@ spec:
                                   message: >-
                                     spec.tls.client.certManager.renewBefore must be at least 5m, cert-manager's minimum;
                                     use a value such as 720h
+                            includeCommonName:
+                              type: boolean
+                              description: >-
+                                Gives the members' certificate a common name, for issuers that require one. It is
+                                *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to
+                                false.
                             privateKey:
                               type: object
                               description: Private key options. Each renewal generates a new key.
@@ -1757,12 +1839,12 @@ spec:
                               properties:
                                 commonName:
                                   type: string
-                                  minLength: 1
                                   maxLength: 64
                                   description: >-
                                     Common name of the certificate. Defaults to the cluster's name. With spec.auth,
                                     applications authenticate as the etcd user of this name, so root gives full access
-                                    to every application that mounts the Secret.
+                                    to every application that mounts the Secret. If empty, the certificate has no common
+                                    name and applications log in with a password, as etcd's JSON gateway requires.
                     peer:
                       type: object
                       description: >-
@@ -1801,13 +1883,31 @@ spec:
                               description: >-
                                 Issuer of the peer certificate. Use a dedicated CA, because any process with a
                                 certificate from it can join as a member.
+                              x-kubernetes-validations:
+                                - rule: >-
+                                    self.?group.orValue('cert-manager.io') != 'cert-manager.io' || self.kind in
+                                    ['Issuer', 'ClusterIssuer']
+                                  fieldPath: .kind
+                                  message: >-
+                                    spec.tls.peer.certManager.issuerRef.kind must be Issuer or
+                                    ClusterIssuer; for an external issuer, also set group
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
-                                  enum: [Issuer, ClusterIssuer]
-                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
+                                  maxLength: 63
+                                  pattern: ^[A-Z][A-Za-z0-9]*$
+                                  description: >-
+                                    Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external
+                                    issuer.
+                                group:
+                                  type: string
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                                  description: >-
+                                    API group of an external issuer, which is restricted like a ClusterIssuer. Defaults
+                                    to cert-manager.io.
                             duration:
                               type: string
                               maxLength: 32
@@ -1832,6 +1932,12 @@ spec:
                                   message: >-
                                     spec.tls.peer.certManager.renewBefore must be at least 5m, cert-manager's minimum;
                                     use a value such as 720h
+                            includeCommonName:
+                              type: boolean
+                              description: >-
+                                Gives the members' certificate a common name, for issuers that require one. It is
+                                *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to
+                                false.
                             privateKey:
                               type: object
                               description: Private key options. Each renewal generates a new key.

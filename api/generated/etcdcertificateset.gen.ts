@@ -69,7 +69,7 @@ export interface EtcdCertificateSetCertificateSpecIssuerRef {
    */
   group?: string;
   /**
-   * Issuer or ClusterIssuer.
+   * Kind of the issuer.
    */
   kind?: string;
   /**

@@ -40,25 +40,17 @@ export type EtcdClusterOptionsAutoCompactionMode = 'periodic' | 'revision';
  */
 export type EtcdClusterOptionsLogLevel = 'debug' | 'info' | 'warn';
 /**
+ * Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS. Defaults to TLS1.2. Requires etcd 3.5.8 or later.
+ */
+export type EtcdClusterOptionsTlsMinVersion = 'TLS1.2' | 'TLS1.3';
+/**
  * Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference.
  */
 export type EtcdClusterClientServiceTrafficDistribution = 'PreferClose' | 'PreferSameZone' | 'PreferSameNode';
 /**
- * Issuer (in the cluster's namespace) or ClusterIssuer.
- */
-export type EtcdClusterTlsClientCertManagerServerIssuerRefKind = 'Issuer' | 'ClusterIssuer';
-/**
- * Issuer (in the cluster's namespace) or ClusterIssuer.
- */
-export type EtcdClusterTlsClientCertManagerOperatorClientIssuerRefKind = 'Issuer' | 'ClusterIssuer';
-/**
  * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
  */
 export type EtcdClusterTlsClientCertManagerPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
-/**
- * Issuer (in the cluster's namespace) or ClusterIssuer.
- */
-export type EtcdClusterTlsPeerCertManagerIssuerRefKind = 'Issuer' | 'ClusterIssuer';
 /**
  * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
  */
@@ -402,6 +394,10 @@ export interface EtcdClusterBootstrapRestoreSource {
    * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdClusterBootstrapRestoreSourceEncryption;
+  /**
+   * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
+   */
+  skipHashCheck?: boolean;
 }
 /**
  * Initializes the cluster from a snapshot.
@@ -552,6 +548,10 @@ export interface EtcdClusterRecoverySource {
    * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdClusterRecoverySourceEncryption;
+  /**
+   * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
+   */
+  skipHashCheck?: boolean;
 }
 /**
  * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
@@ -692,6 +692,14 @@ export interface EtcdClusterOptions {
    * Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.
    */
   maxTxnOps?: number;
+  /**
+   * How often etcd reports the current revision to idle watches that request progress notifications, as those of kube-apiserver do. Defaults to 10m; kubeadm uses 5s. etcd raises values below 100ms to that minimum.
+   */
+  watchProgressNotifyInterval?: string;
+  /**
+   * Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS. Defaults to TLS1.2. Requires etcd 3.5.8 or later.
+   */
+  tlsMinVersion?: EtcdClusterOptionsTlsMinVersion;
 }
 /**
  * Configuration of the client Service.
@@ -729,9 +737,13 @@ export interface EtcdClusterTlsClientCertManagerServerIssuerRef {
    */
   name: string;
   /**
-   * Issuer (in the cluster's namespace) or ClusterIssuer.
+   * Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external issuer.
    */
-  kind?: EtcdClusterTlsClientCertManagerServerIssuerRefKind;
+  kind?: string;
+  /**
+   * API group of an external issuer, which is restricted like a ClusterIssuer. Defaults to cert-manager.io.
+   */
+  group?: string;
 }
 /**
  * Issuer of the operator's client certificate. Setting it enables mutual TLS, so members reject clients without a certificate from this issuer.
@@ -742,9 +754,13 @@ export interface EtcdClusterTlsClientCertManagerOperatorClientIssuerRef {
    */
   name: string;
   /**
-   * Issuer (in the cluster's namespace) or ClusterIssuer.
+   * Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external issuer.
    */
-  kind?: EtcdClusterTlsClientCertManagerOperatorClientIssuerRefKind;
+  kind?: string;
+  /**
+   * API group of an external issuer, which is restricted like a ClusterIssuer. Defaults to cert-manager.io.
+   */
+  group?: string;
 }
 /**
  * Private key options. Each renewal generates a new key.
@@ -764,7 +780,7 @@ export interface EtcdClusterTlsClientCertManagerPrivateKey {
  */
 export interface EtcdClusterTlsClientCertManagerConsumer {
   /**
-   * Common name of the certificate. Defaults to the cluster's name. With spec.auth, applications authenticate as the etcd user of this name, so root gives full access to every application that mounts the Secret.
+   * Common name of the certificate. Defaults to the cluster's name. With spec.auth, applications authenticate as the etcd user of this name, so root gives full access to every application that mounts the Secret. If empty, the certificate has no common name and applications log in with a password, as etcd's JSON gateway requires.
    */
   commonName?: string;
 }
@@ -800,6 +816,10 @@ export interface EtcdClusterTlsClientCertManager {
    * How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members.
    */
   renewBefore?: string;
+  /**
+   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to false.
+   */
+  includeCommonName?: boolean;
   /**
    * Private key options. Each renewal generates a new key.
    */
@@ -844,9 +864,13 @@ export interface EtcdClusterTlsPeerCertManagerIssuerRef {
    */
   name: string;
   /**
-   * Issuer (in the cluster's namespace) or ClusterIssuer.
+   * Issuer (in the cluster's namespace), ClusterIssuer, or the kind of an external issuer.
    */
-  kind?: EtcdClusterTlsPeerCertManagerIssuerRefKind;
+  kind?: string;
+  /**
+   * API group of an external issuer, which is restricted like a ClusterIssuer. Defaults to cert-manager.io.
+   */
+  group?: string;
 }
 /**
  * Private key options. Each renewal generates a new key.
@@ -877,6 +901,10 @@ export interface EtcdClusterTlsPeerCertManager {
    * How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members.
    */
   renewBefore?: string;
+  /**
+   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to false.
+   */
+  includeCommonName?: boolean;
   /**
    * Private key options. Each renewal generates a new key.
    */

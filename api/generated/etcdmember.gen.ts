@@ -20,6 +20,10 @@ export type EtcdMemberOptionsAutoCompactionMode = 'periodic' | 'revision';
  */
 export type EtcdMemberOptionsLogLevel = 'debug' | 'info' | 'warn';
 /**
+ * Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS. Defaults to TLS1.2. Requires etcd 3.5.8 or later.
+ */
+export type EtcdMemberOptionsTlsMinVersion = 'TLS1.2' | 'TLS1.3';
+/**
  * Phase of the current incarnation.
  */
 export type EtcdMemberPhase =
@@ -98,6 +102,14 @@ export interface EtcdMemberOptions {
    * Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.
    */
   maxTxnOps?: number;
+  /**
+   * How often etcd reports the current revision to idle watches that request progress notifications, as those of kube-apiserver do. Defaults to 10m; kubeadm uses 5s. etcd raises values below 100ms to that minimum.
+   */
+  watchProgressNotifyInterval?: string;
+  /**
+   * Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS. Defaults to TLS1.2. Requires etcd 3.5.8 or later.
+   */
+  tlsMinVersion?: EtcdMemberOptionsTlsMinVersion;
 }
 /**
  * Server certificate. If unset, clients connect in plaintext.

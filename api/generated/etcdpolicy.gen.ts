@@ -111,7 +111,7 @@ export interface EtcdPolicyLimits {
    */
   metadata?: string[];
   /**
-   * Allowed certificate issuers as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd.
+   * Allowed certificate issuers as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd. An external issuer is written as kubectl get -o name prints it, such as awspcaissuer.awspca.cert-manager.io/etcd.
    */
   issuers?: string[];
   /**

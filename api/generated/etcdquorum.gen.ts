@@ -183,6 +183,10 @@ export interface EtcdQuorumRestoreSource {
    * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdQuorumRestoreSourceEncryption;
+  /**
+   * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
+   */
+  skipHashCheck?: boolean;
 }
 /**
  * Initializes the cluster from a snapshot.
@@ -328,6 +332,10 @@ export interface EtcdQuorumRecoverySource {
    * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdQuorumRecoverySourceEncryption;
+  /**
+   * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
+   */
+  skipHashCheck?: boolean;
 }
 /**
  * The user's confirmation to recover the lost cluster from a survivor or a stored snapshot.
@@ -680,7 +688,7 @@ export interface EtcdQuorumRestoringVerified {
    */
   sha256: string;
   /**
-   * Size of the stored snapshot.
+   * Size of the snapshot, after any decompression.
    */
   sizeBytes?: number;
   /**
@@ -778,7 +786,7 @@ export interface EtcdQuorumPastRestoreVerified {
    */
   sha256: string;
   /**
-   * Size of the stored snapshot.
+   * Size of the snapshot, after any decompression.
    */
   sizeBytes?: number;
   /**

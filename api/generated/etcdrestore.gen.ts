@@ -159,6 +159,10 @@ export interface EtcdRestoreSource {
    * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdRestoreSourceEncryption;
+  /**
+   * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
+   */
+  skipHashCheck?: boolean;
 }
 /**
  * The snapshot to restore, and your confirmation of the data loss.
@@ -202,7 +206,7 @@ export interface EtcdRestoreVerified {
    */
   sha256: string;
   /**
-   * Size of the stored snapshot.
+   * Size of the snapshot, after any decompression.
    */
   sizeBytes?: number;
   /**

@@ -17,6 +17,11 @@ describe('spec.extraArgs', () => {
     });
   }
 
+  test('accepts the flag of any etcd version', () => {
+    const { spec } = read({ 'experimental-watch-progress-notify-interval': '5s' });
+    assert.deepEqual(spec.options, { watchProgressNotifyInterval: '5s' });
+  });
+
   test('is overridden by the same setting in options', () => {
     const { spec } = read({ 'log-level': 'debug', 'max-txn-ops': '512' }, { logLevel: 'warn', snapshotCount: 7 });
     assert.deepEqual(spec.options, { logLevel: 'warn', maxTxnOps: 512, snapshotCount: 7 });

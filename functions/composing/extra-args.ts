@@ -3,7 +3,7 @@
  * flag is converted to its `spec.options` field before anything else reads the spec, so policies only see one spelling.
  */
 
-import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
+import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, flagsOf } from '../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
@@ -20,7 +20,7 @@ export const convertExtraArgs = (spec: EtcdClusterSpec): ParsedExtraArgs => {
   const refused: string[] = [];
   const options: Record<string, number | string> = {};
   for (const [flag, value] of Object.entries(extraArgs)) {
-    const [name, option] = OPTIONS.find(([, { key }]) => key === flag) ?? [];
+    const [name, option] = OPTIONS.find(([, one]) => flagsOf(one).includes(flag)) ?? [];
     const isNumber = option?.schema.type === 'integer';
     if (FIXED_FLAGS[flag] === value) continue;
     if (name === undefined || (isNumber && !/^\d{1,16}$/.test(value))) refused.push(flag);

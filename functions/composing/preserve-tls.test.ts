@@ -13,6 +13,7 @@ import { INPUT_API_VERSION } from './step-input.ts';
 type Tls = NonNullable<EtcdClusterSpec['tls']>;
 
 const lifetime = { duration: '720h', renewBefore: '240h', privateKey: { algorithm: 'RSA', size: 3072 } } as const;
+const external = { name: 'pca', kind: 'AWSPCAIssuer', group: 'awspca.cert-manager.io' };
 const CLIENT: Readonly<Record<string, Tls['client']>> = {
   off: undefined,
   'from a Secret': { serverSecretRef: { name: 'mine' } },
@@ -28,11 +29,20 @@ const CLIENT: Readonly<Record<string, Tls['client']>> = {
       ...lifetime,
     },
   },
+  'issued externally, for password logins': {
+    certManager: {
+      serverIssuerRef: external,
+      operatorClientIssuerRef: external,
+      includeCommonName: true,
+      consumer: { commonName: '' },
+    },
+  },
 };
 const PEER: Readonly<Record<string, Tls['peer']>> = {
   off: undefined,
   'from a Secret': { secretRef: { name: 'among-us' } },
   issued: { certManager: { issuerRef: { name: 'members', kind: 'ClusterIssuer' }, ...lifetime } },
+  'issued externally': { certManager: { issuerRef: external, includeCommonName: true } },
 };
 
 const ID = 'ef37ad9dc622a7c4';

@@ -102,7 +102,7 @@ const recordedClient = (
       ...(Array.isArray(server.spec.dnsNames) ? { dnsNames: server.spec.dnsNames } : {}),
       ...(Array.isArray(server.spec.ipAddresses) ? { ipAddresses: server.spec.ipAddresses } : {}),
       ...(operator === undefined ? {} : { operatorClientIssuerRef: issuerOf(operator) }),
-      ...(consumer === undefined ? {} : { consumer: isNonEmptyString(commonName) ? { commonName } : {} }),
+      ...(consumer === undefined ? {} : { consumer: { commonName: isNonEmptyString(commonName) ? commonName : '' } }),
     },
   };
 };
@@ -137,17 +137,25 @@ const findCertificate = (
 };
 
 const issuerOf = ({ spec }: ObservedCertificate): EtcdClusterTlsClientCertManager['serverIssuerRef'] => {
-  const { name, kind } = asRecord(spec.issuerRef);
-  return { name: String(name), kind: kind === 'ClusterIssuer' ? 'ClusterIssuer' : 'Issuer' };
+  const { name, kind, group } = asRecord(spec.issuerRef);
+  return {
+    name: String(name),
+    kind: isNonEmptyString(kind) ? kind : 'Issuer',
+    ...(isNonEmptyString(group) ? { group } : {}),
+  };
 };
 
 const certificateOptions = ({
   spec,
-}: ObservedCertificate): Pick<EtcdClusterTlsClientCertManager, 'duration' | 'renewBefore' | 'privateKey'> => {
+}: ObservedCertificate): Pick<
+  EtcdClusterTlsClientCertManager,
+  'duration' | 'renewBefore' | 'privateKey' | 'includeCommonName'
+> => {
   const { algorithm, size } = asRecord(spec.privateKey);
   return {
     ...(isNonEmptyString(spec.duration) ? { duration: spec.duration } : {}),
     ...(isNonEmptyString(spec.renewBefore) ? { renewBefore: spec.renewBefore } : {}),
+    ...(isNonEmptyString(spec.commonName) ? { includeCommonName: true } : {}),
     privateKey: {
       algorithm: algorithm === 'RSA' ? 'RSA' : 'ECDSA',
       ...(typeof size === 'number' ? { size } : {}),

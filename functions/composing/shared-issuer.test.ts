@@ -72,10 +72,10 @@ describe('names that a ClusterIssuer must not sign', () => {
 });
 
 test('names that a ClusterIssuer must not sign are listed in a condition, and the rest of the spec is applied', () => {
-  const rejection = (kind: string): string => {
+  const rejection = (kind: string, group?: string): string => {
     const certManager = {
-      serverIssuerRef: { name: 'ca', kind },
-      operatorClientIssuerRef: { name: 'ca', kind },
+      serverIssuerRef: { name: 'ca', kind, group },
+      operatorClientIssuerRef: { name: 'ca', kind, group },
       dnsNames: ['etcd.example.com', 'vault.prod.svc'],
       ipAddresses: ['10.96.0.1'],
       consumer: { commonName: 'root' },
@@ -88,6 +88,12 @@ test('names that a ClusterIssuer must not sign are listed in a condition, and th
     return refusal === undefined ? '' : `${refusal.reason}: ${refusal.message}`;
   };
   assert.equal(rejection('Issuer'), '');
+  assert.equal(rejection('Issuer', 'cert-manager.io'), '');
+  // The name of an external kind says nothing about its scope.
+  assert.match(
+    rejection('Issuer', 'example.org'),
+    /^NamesRefused: .*10\.96\.0\.1; consumer\.commonName root from an external issuer/,
+  );
   assert.match(
     rejection('ClusterIssuer'),
     /^NamesRefused: .* requests dnsNames vault\.prod\.svc; ipAddresses 10\.96\.0\.1; consumer\.commonName root from a ClusterIssuer\. .*Issuer in this namespace$/,

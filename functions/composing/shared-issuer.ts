@@ -1,13 +1,28 @@
 /**
- * Restricts the names in certificates from a ClusterIssuer. Clients and members in every namespace trust its CA, so a
- * certificate with the name of another namespace's Service could impersonate that Service.
+ * Restricts the names in certificates from a ClusterIssuer or an external issuer. Clients and members in every namespace
+ * may trust its CA, so a certificate with the name of another namespace's Service could impersonate that Service.
  */
 import type { EtcdClusterTlsClientCertManager } from '../../api/generated/etcdcluster.gen.ts';
 import type { Cluster } from './cluster.ts';
 
-/** An Issuer is namespaced. Every other kind is assumed to sign for all namespaces. */
-export const isSharedIssuer = (issuer: { readonly kind?: string } | undefined): boolean =>
-  issuer !== undefined && (issuer.kind ?? 'Issuer') !== 'Issuer';
+export const CERT_MANAGER_GROUP = 'cert-manager.io';
+
+export type IssuerType = { readonly group?: string; readonly kind?: string };
+
+/** Whether another controller than cert-manager signs. cert-manager treats an empty group as its own. */
+export const isExternalIssuer = ({ group }: IssuerType): boolean =>
+  (group || CERT_MANAGER_GROUP) !== CERT_MANAGER_GROUP;
+
+/**
+ * Only cert-manager's own Issuer is known to be namespaced. An external kind may be cluster-scoped whatever its name,
+ * so it is assumed to sign for all namespaces.
+ */
+export const isSharedIssuer = (issuer: IssuerType | undefined): boolean =>
+  issuer !== undefined && (isExternalIssuer(issuer) || (issuer.kind ?? 'Issuer') !== 'Issuer');
+
+/** How messages refer to the type of a shared issuer. */
+export const describeSharedIssuer = (...issuers: readonly (IssuerType | undefined)[]): string =>
+  issuers.some((issuer) => issuer !== undefined && isExternalIssuer(issuer)) ? 'an external issuer' : 'a ClusterIssuer';
 
 /**
  * Whether this name could resolve to a Service or Pod in another namespace. Such names end in `<namespace>.svc` or
@@ -25,7 +40,7 @@ export const isForeignName = (name: string, namespace: string): boolean => {
  * The common name of a client certificate, which etcd uses as the user name. A shared issuer's certificate for root
  * would be root in every cluster that trusts the CA, so it gets the fallback name instead.
  */
-export const clientCommonName = (issuer: { readonly kind?: string }, wanted: string, fallback: string): string =>
+export const clientCommonName = (issuer: IssuerType, wanted: string, fallback: string): string =>
   isSharedIssuer(issuer) && wanted === 'root' ? fallback : wanted;
 
 /** Public and loopback addresses. A private address could belong to a Service or Pod in any namespace. */
@@ -62,17 +77,18 @@ const filterNames = (requested: EtcdClusterTlsClientCertManager, namespace: stri
   };
 };
 
-/** The cluster without the names that a ClusterIssuer must not sign. `refusal` lists them and explains the fix. */
+/** The cluster without the names that a shared issuer must not sign. `refusal` lists them and explains the fix. */
 export const withoutForeignNames = (cluster: Cluster): { readonly etcdCluster: Cluster; readonly refusal?: string } => {
   const { tls } = cluster.spec;
   const requested = tls?.client?.certManager;
   if (requested === undefined) return { etcdCluster: cluster };
   const { certManager, refused } = filterNames(requested, cluster.namespace);
   if (refused.length === 0) return { etcdCluster: cluster };
+  const issuer = describeSharedIssuer(requested.serverIssuerRef, requested.operatorClientIssuerRef);
   return {
     etcdCluster: { ...cluster, spec: { ...cluster.spec, tls: { ...tls, client: { ...tls?.client, certManager } } } },
     refusal:
-      `spec.tls.client.certManager requests ${refused.join('; ')} from a ClusterIssuer. Other namespaces trust its CA, so with these ` +
+      `spec.tls.client.certManager requests ${refused.join('; ')} from ${issuer}. Other namespaces may trust its CA, so with these ` +
       'names the certificate could impersonate their Services or users. It is issued without them; remove them, or use an ' +
       'Issuer in this namespace',
   };

@@ -90,6 +90,11 @@ const ISSUERS = [
   'peer.?certManager.?issuerRef',
 ];
 
+/** An external kind is lowercase and includes its group, so that no pattern for Issuer or ClusterIssuer matches it. */
+const ISSUER_KIND =
+  "issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ? issuer.?kind.orValue('Issuer') : " +
+  "string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group";
+
 /** The required and preferred terms of one type of affinity. A preferred term is nested in the field `inPreferred`. */
 const affinityTerms = (spec: string, affinity: string, required: string, inPreferred: string): readonly string[] => [
   `${spec}.?affinity.?${affinity}.?requiredDuringSchedulingIgnoredDuringExecution${required}.orValue([])`,
@@ -199,7 +204,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     values: cluster(
       (spec) =>
         `[${ISSUERS.map((issuer) => `${spec}.?tls.?${issuer}`).join(', ')}].filter(issuer, issuer.hasValue())` +
-        ".map(issuer, issuer.value()).map(issuer, issuer.?kind.orValue('Issuer') + '/' + issuer.name)",
+        `.map(issuer, issuer.value()).map(issuer, (${ISSUER_KIND}) + '/' + issuer.name)`,
     ),
   },
   certificateNames: {

@@ -3,9 +3,9 @@
 import { asRecord } from '../composing/cluster.ts';
 import { findCondition } from '../composing/conditions.ts';
 import type { ResourceSelector, RunFunctionRequest } from '../composing/protocol.ts';
+import { CERT_MANAGER_GROUP as GROUP } from '../composing/shared-issuer.ts';
 import { isDeleting } from '../composing/slots.ts';
 
-const GROUP = 'cert-manager.io';
 const VERSION = 'v1';
 
 export const CERTIFICATE = { apiVersion: `${GROUP}/${VERSION}`, kind: 'Certificate', group: GROUP } as const;

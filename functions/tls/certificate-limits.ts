@@ -5,7 +5,7 @@
  */
 import type { EtcdCertificateSetCertificateSpec } from '../../api/generated/etcdcertificateset.gen.ts';
 import { asRecord, formatValue } from '../composing/cluster.ts';
-import { isForeignAddress, isForeignName, isSharedIssuer } from '../composing/shared-issuer.ts';
+import { describeSharedIssuer, isForeignAddress, isForeignName, isSharedIssuer } from '../composing/shared-issuer.ts';
 
 /** Typed so that the compiler reports any XRD field that is missing here. */
 const FIELDS: Readonly<Record<keyof EtcdCertificateSetCertificateSpec, true>> = {
@@ -46,5 +46,5 @@ export const validateCertificate = (
   ];
   return foreign.length === 0
     ? undefined
-    : `a ClusterIssuer must not sign ${foreign.join(', ')}, which may belong to another namespace`;
+    : `${describeSharedIssuer(asRecord(spec.issuerRef))} must not sign ${foreign.join(', ')}, which may belong to another namespace`;
 };

@@ -56,4 +56,22 @@ export const peerNames = (location: ClusterLocation): CertificateNames => ({
   dnsNames: unique([...memberWildcards(location), ...serviceNames(peerServiceName(location.cluster), location)]),
 });
 
+/** The X.509 limit, which cert-manager enforces. */
+export const MAX_COMMON_NAME_LENGTH = 64;
+
+/**
+ * A common name for the members' certificates. etcd treats it as a user name, so it must not be one that anybody would
+ * give to a user. Vault also copies it to the alternative names, so it must not be a name of another namespace.
+ */
+export const memberCommonName = (location: ClusterLocation): string =>
+  memberWildcards(location).find((name) => name.length <= MAX_COMMON_NAME_LENGTH) ?? 'localhost';
+
+/**
+ * cert-manager requires some name in a certificate without a common name. This one resolves to nothing, and is not the
+ * name that members require of their peers.
+ */
+export const anonymousClientNames = ({ cluster, namespace }: ClusterLocation): CertificateNames => ({
+  dnsNames: [`consumer.${clientServiceName(cluster)}.${namespace}.svc`],
+});
+
 const unique = (values: readonly string[]): string[] => [...new Set(values)];

@@ -27,9 +27,15 @@ import {
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { clientCommonName } from '../composing/shared-issuer.ts';
+import { clientCommonName, type IssuerType } from '../composing/shared-issuer.ts';
 import { CERTIFICATE } from './cert-manager.ts';
-import { peerNames, serverNames } from './certificate-names.ts';
+import {
+  anonymousClientNames,
+  MAX_COMMON_NAME_LENGTH,
+  memberCommonName,
+  peerNames,
+  serverNames,
+} from './certificate-names.ts';
 
 /** Undefined if cert-manager has nothing to issue. The result is deterministic and does not change on renewal. */
 export const renderCertificateSet = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
@@ -57,14 +63,17 @@ const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSe
     });
   };
   const location = { cluster: cluster.name, namespace: cluster.namespace, domain };
+  // Members have no common name by default, because etcd with auth enabled treats it as a user name, and their
+  // certificates are also valid for clients.
+  const subject = ({ includeCommonName }: CertificateOptions): Pick<CertificateRequest, 'commonName'> =>
+    includeCommonName === true ? { commonName: memberCommonName(location) } : {};
   const client = cluster.spec.tls?.client?.certManager;
   if (client !== undefined) {
-    // No common name, because etcd with auth enabled treats it as the user name, and etcd's own gRPC gateway connects
-    // as a client with this certificate.
     add('server', {
       options: client,
       issuer: client.serverIssuerRef,
       usages: SERVER_AND_CLIENT,
+      ...subject(client),
       ...serverNames(location, client),
     });
     const issuer = client.operatorClientIssuerRef;
@@ -82,17 +91,22 @@ const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSe
         });
       // This name authenticates the controller as root, so a wrong password in the Secret cannot lock it out.
       addClient('operator-client', 'root');
-      if (client.consumer !== undefined) addClient('consumer', client.consumer.commonName ?? cluster.name);
+      if (client.consumer?.commonName === '') {
+        add('consumer', { options: client, issuer, usages: CLIENT, ...anonymousClientNames(location) });
+      } else if (client.consumer !== undefined) addClient('consumer', client.consumer.commonName ?? cluster.name);
     }
   }
   const peer = cluster.spec.tls?.peer?.certManager;
   if (peer !== undefined)
-    add('peer', { options: peer, issuer: peer.issuerRef, usages: SERVER_AND_CLIENT, ...peerNames(location) });
+    add('peer', {
+      options: peer,
+      issuer: peer.issuerRef,
+      usages: SERVER_AND_CLIENT,
+      ...subject(peer),
+      ...peerNames(location),
+    });
   return certificates;
 };
-
-/** The X.509 limit, which cert-manager enforces. */
-const MAX_COMMON_NAME_LENGTH = 64;
 
 const CLIENT: EtcdCertificateSetCertificateSpecUsage[] = ['digital signature', 'key encipherment', 'client auth'];
 
@@ -106,12 +120,12 @@ const SERVER_AND_CLIENT: EtcdCertificateSetCertificateSpecUsage[] = [
 
 type CertificateOptions = Pick<
   EtcdClusterTlsClientCertManager | EtcdClusterTlsPeerCertManager,
-  'duration' | 'renewBefore' | 'privateKey'
+  'duration' | 'renewBefore' | 'privateKey' | 'includeCommonName'
 >;
 
 type CertificateRequest = {
   readonly options: CertificateOptions;
-  readonly issuer: { readonly name: string; readonly kind?: string };
+  readonly issuer: IssuerType & { readonly name: string };
   readonly usages: EtcdCertificateSetCertificateSpecUsage[];
   readonly commonName?: string;
   readonly dnsNames?: string[];
@@ -127,7 +141,7 @@ const certificateSpec = (
   return {
     secretName: certificateSecretName(cluster.name, purpose),
     secretTemplate: secretTemplate(cluster, purpose),
-    issuerRef: { group: CERTIFICATE.group, kind: issuer.kind ?? 'Issuer', name: issuer.name },
+    issuerRef: { group: issuer.group ?? CERTIFICATE.group, kind: issuer.kind ?? 'Issuer', name: issuer.name },
     ...spec,
     privateKey: {
       algorithm,

@@ -12,6 +12,8 @@ import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
+import { validateCertificate } from './certificate-limits.ts';
+import { memberCommonName } from './certificate-names.ts';
 import { composeTls } from './compose.ts';
 import { composeCertificates } from './compose-certificates.ts';
 
@@ -20,6 +22,7 @@ const MUTUAL: EtcdClusterSpec['tls'] = {
   client: { certManager: { serverIssuerRef: issuer, operatorClientIssuerRef: issuer } },
   peer: { certManager: { issuerRef: issuer } },
 };
+const EXTERNAL = { group: 'example.org', kind: 'Issuer', name: 'pca' };
 const OWN: EtcdClusterSpec['tls'] = { client: { serverSecretRef: { name: 'mine' } } };
 
 const definition = (more: { established?: string; served?: boolean; metadata?: object } = {}): object => ({
@@ -299,6 +302,61 @@ describe('limits on an EtcdCertificateSet, which a user can also write', () => {
   });
 });
 
+describe('an external issuer', () => {
+  const response = composed({
+    tls: {
+      client: { certManager: { serverIssuerRef: EXTERNAL, operatorClientIssuerRef: EXTERNAL } },
+      peer: { certManager: { issuerRef: EXTERNAL } },
+    },
+  });
+
+  test('signs every certificate, but none for root, because it may be cluster-scoped', () => {
+    assert.deepEqual(
+      setOf(response)?.spec.certificates.map(({ spec }) => [spec.issuerRef, spec.commonName]),
+      [
+        [EXTERNAL, undefined],
+        [EXTERNAL, 'demo-operator-client'],
+        [EXTERNAL, undefined],
+      ],
+    );
+  });
+
+  test('has the limits of a ClusterIssuer in an EtcdCertificateSet that a user wrote', () => {
+    const spec = certificate(response, 'demo-server');
+    assert.equal(validateCertificate({ ...spec, dnsNames: ['a.team-a.svc'] }, 'team-a'), undefined);
+    assert.match(
+      validateCertificate({ ...spec, dnsNames: ['vault.prod.svc'], commonName: 'root' }, 'team-a') ?? '',
+      /^an external issuer must not sign vault\.prod\.svc, root,/,
+    );
+  });
+});
+
+describe('common names', () => {
+  test("are added to the members' certificates on request, and repeat one of their DNS names", () => {
+    const response = composed({
+      tls: {
+        client: { certManager: { serverIssuerRef: issuer, includeCommonName: true } },
+        peer: { certManager: { issuerRef: issuer, includeCommonName: true } },
+      },
+    });
+    for (const name of ['demo-server', 'demo-peer']) {
+      const { commonName, dnsNames } = certificate(response, name);
+      assert.match(commonName ?? '', /^\*\.demo\.[-a-z]+\.svc$/);
+      assert.equal(commonName, dnsNames?.[0]);
+    }
+    const long = { cluster: 'c'.repeat(40), namespace: 'n'.repeat(40), domain: 'cluster.local' };
+    assert.equal(memberCommonName(long), 'localhost');
+  });
+
+  test("can be omitted from the consumer's certificate, which then has a name that no member has", () => {
+    const certManager = { serverIssuerRef: issuer, operatorClientIssuerRef: issuer, consumer: { commonName: '' } };
+    const spec = certificate(composed({ tls: { client: { certManager } } }), 'demo-consumer');
+    assert.equal('commonName' in spec, false);
+    assert.match(String(spec.dnsNames), /^consumer\.demo-client\.[-a-z]+\.svc$/);
+    assert.equal(spec.usages.includes('server auth'), false);
+  });
+});
+
 describe('the Exposed condition', () => {
   const exposedCondition = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
     const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
@@ -360,6 +418,13 @@ describe('the Exposed condition', () => {
       exposedCondition({ tls, version: '3.5.13' }),
       /^True IssuerShared etcd 3\.5\.13 accepts members of other clusters/,
     );
+  });
+
+  test('is Unknown for an external issuer, whose scope the operator cannot see, unless another gap is certain', () => {
+    const client = { certManager: { serverIssuerRef: EXTERNAL, operatorClientIssuerRef: EXTERNAL } };
+    assert.match(exposedCondition({ tls: { client } }), /^Unknown IssuerShared .*Issuer pca \(an external issuer/);
+    const conditions = [{ type: 'SecurityEnforced', status: 'False', reason: 'TLSNotEnforced', message: 'why' }];
+    assert.match(exposedCondition({ tls: { client } }, { conditions }), /^True TLSNotEnforced .*external issuer.*why$/);
   });
 
   test('lists every gap', () => {

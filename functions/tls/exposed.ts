@@ -5,9 +5,19 @@ import type { Cluster } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
 import type { Condition, RunFunctionRequest } from '../composing/protocol.ts';
-import { isSharedIssuer } from '../composing/shared-issuer.ts';
+import { type IssuerType, isExternalIssuer, isSharedIssuer } from '../composing/shared-issuer.ts';
 
-type Gap = { readonly reason: Reason; readonly message: string };
+type Gap = {
+  readonly reason: Reason;
+  readonly message: string;
+  /** Whether the gap depends on an external issuer being shared, which the operator cannot see. */
+  readonly unconfirmed?: boolean;
+};
+
+const issuerName = (issuer: IssuerType & { readonly name: string }): string =>
+  isExternalIssuer(issuer)
+    ? `${issuer.kind ?? 'Issuer'} ${issuer.name} (an external issuer, which other namespaces may be able to use)`
+    : `ClusterIssuer ${issuer.name}`;
 
 /** The gaps, most severe first. They are only reported, because such specs have always been accepted. */
 const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
@@ -30,8 +40,9 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'IssuerShared',
             message:
-              `etcd ${version} accepts members of other clusters with a certificate from ClusterIssuer ${peers.name}. Use an Issuer ` +
+              `etcd ${version} accepts members of other clusters with a certificate from ${issuerName(peers)}. Use an Issuer ` +
               'in this namespace for spec.tls.peer.certManager.issuerRef, or use etcd 3.5.15 or later',
+            unconfirmed: isExternalIssuer(peers),
           } as const,
         ]
       : []),
@@ -40,8 +51,9 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'IssuerShared',
             message:
-              `Members accept every client certificate from ClusterIssuer ${clients.name}, including those of other namespaces. Use an ` +
+              `Members accept every client certificate from ${issuerName(clients)}, including those of other namespaces. Use an ` +
               'Issuer in this namespace for spec.tls.client.certManager.operatorClientIssuerRef',
+            unconfirmed: isExternalIssuer(clients),
           } as const,
         ]
       : []),
@@ -54,10 +66,11 @@ export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster):
   const quorum = observedQuorum(request);
   const enforced = findCondition(quorum, 'SecurityEnforced');
   const gaps = [...findGaps(cluster), ...(enforced?.status === 'False' ? [enforced] : [])];
-  const [worst] = gaps;
+  const confirmed = gaps.find((gap) => !('unconfirmed' in gap && gap.unconfirmed));
+  const worst = confirmed ?? gaps[0];
   if (worst !== undefined) {
     const message = gaps.map((gap) => gap.message).join('. ');
-    return { type: 'Exposed', status: 'True', reason: worst.reason, message };
+    return { type: 'Exposed', status: confirmed === undefined ? 'Unknown' : 'True', reason: worst.reason, message };
   }
   // The controller's status may be older than the spec. A cluster that has never run has no member without TLS.
   const isAuthPending =

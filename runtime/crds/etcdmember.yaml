@@ -174,6 +174,25 @@ spec:
                       description: >-
                         Maximum number of operations per transaction. Defaults to 128. A large transaction delays all
                         other requests.
+                    watchProgressNotifyInterval:
+                      type: string
+                      maxLength: 20
+                      pattern: ^([0-9]{1,3}(ms|s|m|h)){1,2}$
+                      description: >-
+                        How often etcd reports the current revision to idle watches that request progress notifications,
+                        as those of kube-apiserver do. Defaults to 10m; kubeadm uses 5s. etcd raises values below 100ms
+                        to that minimum.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$')
+                          message: spec.options.watchProgressNotifyInterval must be a duration such as 5s or 1m30s
+                    tlsMinVersion:
+                      type: string
+                      enum:
+                        - TLS1.2
+                        - TLS1.3
+                      description: >-
+                        Lowest TLS version that members accept from clients and peers, where spec.tls enables TLS.
+                        Defaults to TLS1.2. Requires etcd 3.5.8 or later.
                 derivedQuota:
                   type: boolean
                   description: >-

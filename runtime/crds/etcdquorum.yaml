@@ -112,6 +112,7 @@ spec:
                               required: [name]
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        skipHashCheck: {type: boolean, description: "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it."}
                 takeover:
                   type: object
                   description: The etcd cluster to take over, and the user's confirmation.
@@ -186,6 +187,7 @@ spec:
                               required: [name]
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        skipHashCheck: {type: boolean, description: "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it."}
                     clusterID: {type: string, maxLength: 16, description: ID of the lost cluster.}
                     acceptDataLoss: {type: boolean, description: Confirms that the most recent acknowledged writes may be lost.}
                 tls:
@@ -374,7 +376,7 @@ spec:
                         revision: {type: string, description: Last revision in the snapshot.}
                         keys: {type: string, description: Number of keys in the snapshot.}
                         sha256: {type: string, description: SHA-256 of the stored snapshot.}
-                        sizeBytes: {type: integer, format: int64, description: Size of the stored snapshot.}
+                        sizeBytes: {type: integer, format: int64, description: 'Size of the snapshot, after any decompression.'}
                         etcdVersion: {type: string, description: etcd version of the snapshot's source.}
                         clusterID: {type: string, description: ID of the snapshot's source cluster.}
                         hash: {type: string, description: "etcd's hash of the keys, if the manifest has one to compare with."}
@@ -413,7 +415,7 @@ spec:
                           revision: {type: string, description: Last revision in the snapshot.}
                           keys: {type: string, description: Number of keys in the snapshot.}
                           sha256: {type: string, description: SHA-256 of the stored snapshot.}
-                          sizeBytes: {type: integer, format: int64, description: Size of the stored snapshot.}
+                          sizeBytes: {type: integer, format: int64, description: 'Size of the snapshot, after any decompression.'}
                           etcdVersion: {type: string, description: etcd version of the snapshot's source.}
                           clusterID: {type: string, description: ID of the snapshot's source cluster.}
                           hash: {type: string, description: "etcd's hash of the keys, if the manifest has one to compare with."}

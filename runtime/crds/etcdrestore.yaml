@@ -131,6 +131,7 @@ spec:
                           required: [name]
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                    skipHashCheck: {type: boolean, description: "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it."}
             status:
               type: object
               description: Progress and result.
@@ -151,7 +152,7 @@ spec:
                     revision: {type: string, description: 'Last revision in the snapshot, in decimal.'}
                     keys: {type: string, description: 'Number of keys in the snapshot, in decimal.'}
                     sha256: {type: string, description: SHA-256 of the stored snapshot.}
-                    sizeBytes: {type: integer, format: int64, description: Size of the stored snapshot.}
+                    sizeBytes: {type: integer, format: int64, description: 'Size of the snapshot, after any decompression.'}
                     etcdVersion: {type: string, description: etcd version of the snapshot's source. Unset without a manifest.}
                     clusterID: {type: string, description: ID of the snapshot's source cluster. Unset without a manifest.}
                     hash: {type: string, description: "etcd's hash of the keys, if the manifest has one to compare with."}

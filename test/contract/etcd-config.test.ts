@@ -52,6 +52,8 @@ const fullConfig = async (version: string, dataDir: string): Promise<EtcdConfig 
       logLevel: 'debug',
       electionTimeoutMilliseconds: 2_000,
       maxTxnOps: 3,
+      watchProgressNotifyInterval: '5s',
+      tlsMinVersion: 'TLS1.3',
       // This type makes a new option a compile error until it has a value here, so every option is tested against real
       // etcd.
     } satisfies Required<EtcdMemberOptions>,

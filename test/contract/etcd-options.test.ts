@@ -4,11 +4,13 @@
  */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { describe, test } from 'node:test';
+import { connect, type SecureVersion } from 'node:tls';
 import { Etcd3 } from 'etcd3';
-import { configEntry, duration, ETCD_OPTIONS, type EtcdOption, isValidOptionValue } from '../../api/etcd-options.ts';
+import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
-import { minorOf } from '../../api/upgrade-path.ts';
+import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
@@ -18,13 +20,13 @@ import { buildConfig, freeAddress } from './etcd-real.ts';
 import { eventually } from './eventually.ts';
 
 /** Starts a single-member cluster and waits until it serves. */
-async function startMember(version: string, settings: Partial<EtcdConfig> = {}, extraLines = '') {
+async function startMember(version: string, settings: Partial<EtcdConfig> = {}) {
   await using stack = new AsyncDisposableStack();
   const bench = stack.use(await EtcdWorkbench.open());
   const place = await freeAddress('a');
   const bootstrap = { state: 'new', token: 'options', initialCluster: [place] } as const;
   const config = { ...buildConfig(version, place, bench.path('data'), bootstrap), ...settings };
-  const etcd = await bench.start(version, 'a', etcdConfigFile(config) + extraLines);
+  const etcd = await bench.start(version, 'a', etcdConfigFile(config));
   const clients = stack.adopt(createEtcdClients(), (opened) => opened.close());
   const client = clients.at({ url: place.clientURL });
   // At log level warn, etcd does not log that it is ready.
@@ -33,7 +35,7 @@ async function startMember(version: string, settings: Partial<EtcdConfig> = {}, 
   });
   const admin = stack.adopt(new Etcd3({ hosts: place.clientURL }), (opened) => opened.close());
   const resources = stack.move();
-  return { bench, place, config, etcd, client, admin, [Symbol.asyncDispose]: () => resources.disposeAsync() };
+  return { version, bench, place, config, etcd, client, admin, [Symbol.asyncDispose]: () => resources.disposeAsync() };
 }
 
 type Member = Awaited<ReturnType<typeof startMember>>;
@@ -65,7 +67,63 @@ async function reportedCompaction({ etcd }: Member): Promise<string> {
   return interval === '0s' ? 'off' : `${report['auto-compaction-mode']} ${interval}`;
 }
 
+/** Whether an idle watch gets a progress notification. The default interval is far longer than this waits. */
+async function notifiesIdleWatch({ admin }: Member): Promise<boolean> {
+  const stream = await admin.watchClient.watch();
+  let responses = 0;
+  stream.on('data', () => {
+    responses += 1;
+  });
+  stream.on('error', () => {});
+  stream.write({ create_request: { key: Buffer.from('quiet'), progress_notify: true } });
+  // The first response confirms the watch.
+  await eventually(async () => assert.ok(responses > 1)).finally(() => stream.cancel());
+  return true;
+}
+
+/** Starts another member with the same options and TLS, and lists the versions that its client and peer ports accept. */
+async function acceptedTlsVersions({ version, bench, config }: Member): Promise<readonly string[]> {
+  const ca = issue({ subject: 'ca', isCA: true });
+  const identity = issue({ subject: 'member', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['localhost'] });
+  await bench.write(identity.certificate, 'tls.crt');
+  await bench.write(identity.key, 'tls.key');
+  const files = { certFile: bench.path('tls.crt'), keyFile: bench.path('tls.key'), clientCertAuth: false };
+  const plain = await freeAddress('tls');
+  const https = (url: string): string => url.replace('http:', 'https:');
+  const place = { ...plain, clientURL: https(plain.clientURL), peerURL: https(plain.peerURL) };
+  const base = buildConfig(version, place, bench.path('tls-data'), {
+    state: 'new',
+    token: 'tls',
+    initialCluster: [place],
+  });
+  const etcd = await bench.start(
+    version,
+    'tls',
+    etcdConfigFile({ ...base, options: config.options, clientTls: files, peerTls: files }),
+  );
+  const handshake = async (url: string, only: SecureVersion): Promise<void> => {
+    const target = { host: '127.0.0.1', port: Number(new URL(url).port), servername: 'localhost' };
+    const socket = connect({ ...target, ca: ca.certificate, minVersion: only, maxVersion: only });
+    await once(socket, 'secureConnect').finally(() => socket.destroy());
+  };
+  const accepted: string[] = [];
+  for (const [port, url] of Object.entries({ client: place.clientURL, peer: place.peerURL })) {
+    await eventually(() => handshake(url, 'TLSv1.3'));
+    await handshake(url, 'TLSv1.2').then(
+      () => accepted.push(`${port} from 1.2`),
+      (error: unknown) => {
+        assert.match(String(error), /protocol version/);
+        accepted.push(`${port} from 1.3`);
+      },
+    );
+  }
+  await etcd.stop('SIGKILL');
+  return accepted;
+}
+
 type Effect = {
+  /** Set if the effect of the default takes too long to wait for. */
+  readonly slowDefault?: true;
   readonly observe: (member: Member) => Promise<unknown>;
   readonly cases: readonly [Case, ...Case[]];
 };
@@ -146,6 +204,18 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
       [{ maxTxnOps: 200 }, 201],
     ],
   },
+  watchProgressNotifyInterval: {
+    observe: notifiesIdleWatch,
+    slowDefault: true,
+    cases: [[{ watchProgressNotifyInterval: '200ms' }, true]],
+  },
+  tlsMinVersion: {
+    observe: acceptedTlsVersions,
+    cases: [
+      [{ tlsMinVersion: 'TLS1.2' }, ['client from 1.2', 'peer from 1.2']],
+      [{ tlsMinVersion: 'TLS1.3' }, ['client from 1.3', 'peer from 1.3']],
+    ],
+  },
 };
 
 /** The values that the operator treats as equal to an unset option, so that setting them restarts no member. */
@@ -176,35 +246,12 @@ for (const version of memberEtcdVersions) {
       assert.equal(await client.countKeys(current), 1n);
     });
 
-    test('a duration option reaches etcd under the key of this version', async () => {
-      const option: EtcdOption = {
-        key: 'watch-progress-notify-interval',
-        keyByMinor: { '3.5': 'experimental-watch-progress-notify-interval' },
-        ...duration('watchProgressNotifyInterval', 'Interval between progress notifications.'),
-      };
-      assert.deepEqual(
-        ['200ms', '1h30m', '5', '5x'].map((value) => isValidOptionValue(option, value)),
-        [true, true, false, false],
-      );
-      const [key, value] = configEntry(option, '200ms', minorOf(version));
-      await using member = await startMember(version, {}, `${key}: ${JSON.stringify(value)}\n`);
-      // The first response confirms the watch. Without the option, the second one would take ten minutes.
-      const stream = await member.admin.watchClient.watch();
-      let responses = 0;
-      stream.on('data', () => {
-        responses += 1;
-      });
-      stream.on('error', () => {});
-      stream.write({ create_request: { key: Buffer.from('quiet'), progress_notify: true } });
-      await eventually(async () => assert.ok(responses > 1));
-      stream.cancel();
-    });
-
     test('each declared default behaves like the unset option', async () => {
       await using unset = await startMember(version);
       await using explicit = await startMember(version, { options: DEFAULTS });
-      for (const [name, { observe }] of Object.entries(EFFECTS)) {
-        if (name in DEFAULTS) assert.deepEqual(await observe(explicit), await observe(unset), name);
+      for (const [name, { observe, slowDefault }] of Object.entries(EFFECTS)) {
+        if (name in DEFAULTS && slowDefault !== true)
+          assert.deepEqual(await observe(explicit), await observe(unset), name);
       }
     });
   });

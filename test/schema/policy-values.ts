@@ -72,6 +72,7 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
           },
         },
       },
+      { peer: { certManager: { issuerRef: { name: 'shared', kind: 'ClusterIssuer', group: 'example.org' } } } },
     ],
   ],
   ['imagePullSecrets', [[{ name: 'pull' }], [{ name: 'etcd-pull' }]]],

@@ -69,7 +69,25 @@ export const invalidTlsSpecs: [string, Spec, string, string][] = [
     'an unknown issuer kind',
     peerWith({ issuerRef: { name: 'ca', kind: 'Vault' } }),
     `${PEER}.issuerRef.kind`,
-    'supported values: "Issuer", "ClusterIssuer"',
+    'must be Issuer or ClusterIssuer; for an external issuer, also set group',
+  ],
+  [
+    'an issuer kind that would match a policy pattern for another kind',
+    peerWith({ issuerRef: { name: 'ca', kind: 'Issuer/x', group: 'example.org' } }),
+    `${PEER}.issuerRef.kind`,
+    'should match',
+  ],
+  [
+    'TLS 1.3 for an etcd that would ignore the option',
+    { version: '3.5.7', options: { tlsMinVersion: 'TLS1.3' } },
+    'spec.version',
+    'requires etcd 3.5.8 or later',
+  ],
+  [
+    'the TLS 1.3 flag for an etcd that would ignore it',
+    { version: '3.5.7', extraArgs: { 'tls-min-version': 'TLS1.3' } },
+    'spec.version',
+    'requires etcd 3.5.8 or later',
   ],
   ['a duration in days, which Go cannot parse', peerWith({ duration: '90d' }), `${PEER}.duration`, 'should match'],
   [
@@ -180,6 +198,17 @@ export const validTlsSpecs: [string, Spec][] = [
   ['user-provided Secrets for clients and peers', { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
   ['user-provided Secrets and mutual TLS', { tls: { client: mutual } }],
   ['issuers of both kinds', clientWith({ operatorClientIssuerRef: { name: 'ca', kind: 'ClusterIssuer' } })],
+  [
+    'an external issuer that requires a common name',
+    peerWith({
+      issuerRef: { name: 'ca', kind: 'AWSPCAIssuer', group: 'awspca.cert-manager.io' },
+      includeCommonName: true,
+    }),
+  ],
+  [
+    'a consumer certificate without a common name',
+    clientWith({ operatorClientIssuerRef: { name: 'ca' }, consumer: { commonName: '' } }),
+  ],
   [
     'all settings for cert-manager',
     {

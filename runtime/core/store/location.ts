@@ -1,14 +1,16 @@
 /** Types for snapshot locations, and the interface that each kind of store implements. */
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
+import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 
 /** The API fields. Their type also allows zero or several stores, which `readLocation` in `stores.ts` rejects. */
-export type StoreFields = EtcdSnapshotSpec['destination'];
-type Encryption = Pick<StoreFields, 'encryption'>;
+export type StoreFields = EtcdSnapshotSpec['destination'] & Pick<EtcdRestoreSpec['source'], 'skipHashCheck'>;
+/** The fields that apply to every kind of store. */
+type CommonFields = Pick<StoreFields, 'encryption' | 'skipHashCheck'>;
 
 export type LocationOf<K extends StoreKind> = {
-  [Kind in K]: { readonly kind: Kind } & Readonly<Stores[Kind] & Encryption>;
+  [Kind in K]: { readonly kind: Kind } & Readonly<Stores[Kind] & CommonFields>;
 }[K];
 
 /** One store, with a prefix for new snapshots or with the exact key of a stored one. */

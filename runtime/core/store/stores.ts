@@ -33,13 +33,14 @@ export const readLocation = (fields: StoreFields): StoreLocation | InvalidLocati
     const why = `must have exactly one of ${kinds.join(' and ')}; set the one you want and remove the others`;
     return { kind: 'unclear', why };
   }
-  return { kind, ...fields[kind], ...omitUndefined({ encryption: fields.encryption }) } as StoreLocation;
+  const { encryption, skipHashCheck } = fields;
+  return { kind, ...fields[kind], ...omitUndefined({ encryption, skipHashCheck }) } as StoreLocation;
 };
 
 /** The inverse of {@link readLocation}. */
-export const toStoreFields = ({ kind, encryption, ...settings }: StoreLocation): StoreFields => ({
+export const toStoreFields = ({ kind, encryption, skipHashCheck, ...settings }: StoreLocation): StoreFields => ({
   [kind]: settings,
-  ...omitUndefined({ encryption }),
+  ...omitUndefined({ encryption, skipHashCheck }),
 });
 
 /** The display form of a location: `s3://bucket/key` or `pvc://CLAIM_NAME/path`. */
