@@ -38,6 +38,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   namespaces: ['get'],
   nodes: WATCHED,
   persistentvolumes: ['get'],
+  storageclasses: ['list'],
   pods: [...WATCHED, 'create', 'patch', 'delete'],
   persistentvolumeclaims: [...WATCHED, 'create', 'patch', 'delete'],
   poddisruptionbudgets: [...WATCHED, 'create', 'patch', 'delete'],

@@ -2,6 +2,7 @@
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Refusal } from '../composing/accepted.ts';
 import { asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
@@ -11,6 +12,7 @@ import { existingSlots, hasMembers } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 import { respondBlocked } from '../status/compose.ts';
 import type { PolicyContribution } from './effective.ts';
+import { patchHelperPods } from './helper-patches.ts';
 import { applyPolicyPatch, type PatchResult, type ProtectedFields } from './patches.ts';
 
 export const composeOverrides: Compose = handleRenderErrors((request) => {
@@ -99,6 +101,11 @@ const applyOverrides = (resource: Resource, contributions: readonly PolicyContri
       object = result.object;
     }
   }
+  if (kind === 'EtcdMember') {
+    const result = patchHelperPods(object as EtcdMember, contributions);
+    if (result.problem !== undefined) return { resource, problem: result.problem };
+    object = result.object;
+  }
   const others = asRecord(asRecord(asRecord(object).metadata).annotations);
   return { resource: { ...resource, resource: withAnnotations(object, { ...others, ...own }) } };
 };
@@ -136,5 +143,10 @@ const withSpec = (rendered: Resource, running: unknown): Resource => {
   const protectedFields = Object.fromEntries(
     Object.keys(spec).map((name) => [name, asRecord(running)[name] ?? spec[name]]),
   );
-  return { ...rendered, resource: { ...rendered.resource, spec: protectedFields } };
+  // Only patches add this field, so the rendered spec never has it.
+  const { helperTemplate } = asRecord(running);
+  return {
+    ...rendered,
+    resource: { ...rendered.resource, spec: { ...protectedFields, ...omitUndefined({ helperTemplate }) } },
+  };
 };

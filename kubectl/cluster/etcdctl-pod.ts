@@ -4,8 +4,10 @@
  * other processes can read the arguments. A cluster with authentication therefore needs a separate Pod that gets the
  * password from its Secret.
  */
-import type { Container, EnvVar, Pod, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
+import type { Container, EnvVar, Pod, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { type HelperSource, helperPod } from '../../api/helper-pod.ts';
+import { helperResources } from '../../api/helper-resources.ts';
 import {
   API_VERSION,
   CLIENT_TLS_MOUNT,
@@ -17,6 +19,7 @@ import {
   TLS_FILES,
 } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
+import { withoutDefaultIDs } from '../../api/user-ids.ts';
 
 export const ETCDCTL = 'etcdctl';
 const ETCDCTL_PATH = '/usr/local/bin/etcdctl';
@@ -138,51 +141,44 @@ const environment = (
 const buildContainer = (target: EtcdctlTarget, env: EnvVar[], image: string): Container => ({
   name: ETCDCTL,
   image,
-  imagePullPolicy: 'IfNotPresent',
   // The image has no shell or `sleep`, so an idle gateway keeps the Pod running until it is deleted.
   command: ['/usr/local/bin/etcd', 'gateway', 'start', '--listen-addr=127.0.0.1:23790', '--endpoints=127.0.0.1:2379'],
   env,
-  resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { memory: '512Mi' } },
-  securityContext: {
-    allowPrivilegeEscalation: false,
-    capabilities: { drop: ['ALL'] },
-    readOnlyRootFilesystem: true,
-  },
   ...(target.tls ? { volumeMounts: [{ name: 'tls', mountPath: TLS_MOUNT, readOnly: true }] } : {}),
 });
 
-/** A Pod whose environment configures etcdctl. It runs on a member's node, which already has the image. */
-export const buildEtcdctlPod = (quorum: EtcdQuorum, target: EtcdctlTarget, name: string): Pod => {
-  const cluster = quorum.metadata.name ?? '';
+/**
+ * A Pod whose environment configures etcdctl. It runs on a member's node, which already has the image. `member` is
+ * undefined if the user cannot read EtcdMembers, and the settings then come from the member's Pod.
+ */
+export const buildEtcdctlPod = (
+  quorum: EtcdQuorum,
+  target: EtcdctlTarget,
+  name: string,
+  member?: HelperSource,
+): Pod => {
+  const { name: cluster = '', namespace = '', uid = '' } = quorum.metadata;
   const hasCertificate = target.tls && quorum.spec.tls?.client?.operatorClientSecretName !== undefined;
-  const {
-    nodeName,
-    securityContext,
-    tolerations,
-    imagePullSecrets,
-    containers = [],
-  }: Partial<PodSpec> = target.pod.spec ?? {};
-  const image = containers.find((one) => one.name === CONTAINER)?.image ?? '';
+  const running = target.pod.spec ?? { containers: [] };
+  const source = member ?? { template: { metadata: quorum.spec.additionalMetadata ?? {}, spec: running } };
+  const image = running.containers.find((one) => one.name === CONTAINER)?.image ?? '';
   const env = environment(cluster, target, hasCertificate, hasRootPassword(quorum));
+  const { metadata, spec } = helperPod(source, {
+    // The cluster's NetworkPolicy admits Pods with these labels.
+    labels: { ...snapshotSelector(cluster), 'app.kubernetes.io/component': ETCDCTL },
+    spec: {
+      activeDeadlineSeconds: MAX_SECONDS,
+      terminationGracePeriodSeconds: 0,
+      ...omitUndefined({ nodeName: running.nodeName }),
+      containers: [{ ...buildContainer(target, env, image), resources: helperResources(source) }],
+      ...(target.tls ? { volumes: [tlsVolume(cluster, hasCertificate)] } : {}),
+    },
+  });
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'EtcdQuorum', name: cluster, uid }];
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: {
-      name,
-      namespace: quorum.metadata.namespace ?? '',
-      // The cluster's NetworkPolicy admits Pods with these labels.
-      labels: { ...snapshotSelector(cluster), 'app.kubernetes.io/component': ETCDCTL },
-      ownerReferences: [{ apiVersion: API_VERSION, kind: 'EtcdQuorum', name: cluster, uid: quorum.metadata.uid ?? '' }],
-    },
-    spec: {
-      restartPolicy: 'Never',
-      activeDeadlineSeconds: MAX_SECONDS,
-      terminationGracePeriodSeconds: 0,
-      automountServiceAccountToken: false,
-      enableServiceLinks: false,
-      ...omitUndefined({ nodeName, securityContext, tolerations, imagePullSecrets }),
-      containers: [buildContainer(target, env, image)],
-      ...(target.tls ? { volumes: [tlsVolume(cluster, hasCertificate)] } : {}),
-    },
+    metadata: { name, namespace, ...metadata, ownerReferences },
+    spec: withoutDefaultIDs(spec, running),
   };
 };

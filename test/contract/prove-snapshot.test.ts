@@ -58,7 +58,8 @@ const runRestoreTest = async (
     ...order,
     sizeBytes: BigInt(manifest.sizeBytes),
     etcdVersion,
-    placement: { inMemory: true },
+    member: undefined,
+    storageClasses: [],
     agentImage: 'agent',
     installation: DEFAULT_INSTALLATION,
   });

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import { type HelperSource, helperSource } from '../../../api/helper-pod.ts';
 import { CONTAINER, withNameSuffix } from '../../../api/names.ts';
 import type { Command, CommandContext, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
@@ -28,7 +29,11 @@ const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   );
 };
 
-type Target = { readonly quorum: EtcdQuorum; readonly members: EtcdctlTarget };
+type Target = {
+  readonly quorum: EtcdQuorum;
+  readonly members: EtcdctlTarget;
+  readonly source: HelperSource | undefined;
+};
 
 const resolveTarget = async (ctx: CommandContext, connection: Connection, name: string): Promise<Target> => {
   const { namespace } = connection;
@@ -38,7 +43,8 @@ const resolveTarget = async (ctx: CommandContext, connection: Connection, name: 
   }
   const quorum = ifKnown(observed.quorum);
   const members = selectEtcdctlTarget(name, namespace, ifKnown(observed.pods) ?? []);
-  if (quorum !== undefined && members !== undefined) return { quorum, members };
+  const source = helperSource(name, ifKnown(observed.members) ?? []);
+  if (quorum !== undefined && members !== undefined) return { quorum, members, source };
   throw new CommandError(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
 
@@ -77,7 +83,7 @@ Exits with etcdctl's exit code.`,
       throw new CommandError('Pass the password on stdin, because the terminal would echo it: … < FILE');
     }
     const connection = await ctx.connect();
-    const { quorum, members } = await resolveTarget(ctx, connection, name);
+    const { quorum, members, source } = await resolveTarget(ctx, connection, name);
     const { args, isEndless, readsInput } = call;
     // Kubernetes does not terminate an exec'd process when the connection closes, so a long-running command would stay
     // in the member's Pod forever.
@@ -87,7 +93,12 @@ Exits with etcdctl's exit code.`,
         readsInput,
       );
     }
-    const pod = buildEtcdctlPod(quorum, members, withNameSuffix(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
+    const pod = buildEtcdctlPod(
+      quorum,
+      members,
+      withNameSuffix(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`),
+      source,
+    );
     const why = 'etcdctl needs a temporary Pod for password authentication and for long-running commands.';
     return await runInTemporaryPod(ctx, pod, why, (own) =>
       connection.run(execArgs(own, ETCDCTL, readsInput, temporaryPodCommand(args)), readsInput),

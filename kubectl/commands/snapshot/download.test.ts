@@ -32,7 +32,11 @@ const download = async (
   const api = apiWithSnapshot({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
   const pods = () => api.store.list(resources.pods);
   const start = async (): Promise<void> => {
-    for (const pod of pods()) api.store.put(resources.pods, { ...pod, status: { phase: 'Running' } });
+    for (const pod of pods())
+      api.store.put(resources.pods, {
+        ...pod,
+        status: { phase: 'Running', containerStatuses: [{ name: 'send', state: { running: {} } }] },
+      });
   };
   const sent = (): Readable => {
     const order = JSON.parse((pods()[0] as Pod).spec?.containers[0]?.env?.[0]?.value ?? '');

@@ -4,14 +4,17 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { withNameSuffix } from '../../../api/names.ts';
+import { helperSource } from '../../../api/helper-pod.ts';
+import { LABELS, withNameSuffix } from '../../../api/names.ts';
 import { proxyUrlProblem } from '../../../api/proxy-url.ts';
+import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { createReader, readAll } from '../../cli/read.ts';
+import { createReader, type Reader, readAll, tryRead } from '../../cli/read.ts';
 import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { labelled, sections } from '../../util/terminal.ts';
 import { readSnapshot } from './command.ts';
@@ -34,6 +37,21 @@ const withProxy = (snapshot: EtcdSnapshot, url: string | undefined): EtcdSnapsho
   return { ...snapshot, status: { ...status, storeProxy: { ...storeProxy, url } } };
 };
 
+/** Undefined if the cluster has no member Pod, or the user cannot list Pods. */
+const readMemberPod = async (
+  { kube, ...options }: Reader,
+  namespace: string,
+  cluster: string,
+): Promise<Pod | undefined> => {
+  const labelSelector = `${LABELS.cluster}=${cluster},${LABELS.incarnation}`;
+  const pods = await tryRead(
+    'the member Pods',
+    'list pods',
+    kube.list(resources.pods, { namespace, labelSelector, ...options }),
+  );
+  return ifKnown(pods)?.items[0];
+};
+
 const buildDownloadPod = async (
   ctx: CommandContext,
   name: string,
@@ -44,22 +62,21 @@ const buildDownloadPod = async (
   const connection = await ctx.connect();
   const { namespace, kubectl } = connection;
   const snapshot = withProxy(await readSnapshot(ctx, name), proxy);
-  const members = await readAll(
-    createReader(connection, ctx),
-    resources.etcdmembers as Resource<EtcdMember>,
-    namespace,
-  );
-  const member = members.find(({ spec }) => spec.clusterName === snapshot.spec.clusterRef.name);
+  const cluster = snapshot.spec.clusterRef.name;
+  const reader = createReader(connection, ctx);
+  const members = await readAll(reader, resources.etcdmembers as Resource<EtcdMember>, namespace);
   const image = given ?? snapshot.status?.agentImage ?? '';
   const { downloadPod } = await import('../../lazy.ts');
   const own = withNameSuffix(name, `-download-${randomBytes(3).toString('hex')}`);
-  const pod = downloadPod(snapshot, own, { image, nodeIdentity }, member?.spec.template.spec);
-  if (pod === undefined) {
+  const pod = downloadPod(snapshot, own, { image, nodeIdentity }, helperSource(cluster, members));
+  if (pod?.spec === undefined) {
     throw new CommandError(
       `Snapshot ${name} is not complete, or is being deleted. To list the snapshots: ${kubectl('etcd snapshot list')}`,
     );
   }
-  if (image !== '') return pod;
+  // Without a member Pod to compare with, the image's user or one that the platform assigns is the safe choice.
+  const running = await readMemberPod(reader, namespace, cluster);
+  if (image !== '') return { ...pod, spec: withoutDefaultIDs(pod.spec, running?.spec) };
   throw new CommandError(
     `EtcdSnapshot ${name} does not record the operator image. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
   );

@@ -3,19 +3,10 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, CONTAINER, parseOrdinal } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
-import {
-  COMPARE,
-  FETCH,
-  type ProofPlacement,
-  proofJob,
-  proofJobName,
-  RESTORE,
-  SERVE,
-} from '../../core/snapshots/proof-job.ts';
+import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
 import {
   type ObservedProofJob,
   type ProofObserved,
@@ -24,7 +15,7 @@ import {
 } from '../../core/snapshots/proof-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
-import type { Stored } from '../../ports/kube.ts';
+import { resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
 import {
@@ -32,6 +23,7 @@ import {
   executeJobStep,
   getOwnedJob,
   jobState,
+  memberSpecOf,
   observeJob,
   type SnapshotContext,
   startJob,
@@ -141,37 +133,6 @@ const retentionOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>
   return others.some(({ status }) => status?.phase === 'Started') ? 'may run' : 'rests';
 };
 
-/**
- * Schedules the restore test like the cluster's members. If the cluster has been deleted, its snapshots are tested with
- * the defaults.
- */
-const placementOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): ProofPlacement => {
-  const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
-  // Another operator may have EtcdMembers in the same API group. Those have no template, and are recognized by their
-  // names.
-  const member = caches.members
-    .byIndex(cluster)
-    .find(({ metadata }) => parseOrdinal(snapshot.spec.clusterRef.name, metadata.name) !== undefined);
-  if (member === undefined) return { inMemory: false };
-  const { template, storage, version, volumeClaimTemplate } = member.spec;
-  const pod = template.spec as NonNullable<Pod['spec']>;
-  const etcd = pod.containers.find(({ name }) => name === CONTAINER);
-  const limit = etcd?.resources?.limits?.memory;
-  const { storageClassName } = (volumeClaimTemplate?.spec ?? {}) as { storageClassName?: string };
-  return {
-    image: etcd?.image,
-    imageVersion: version,
-    inMemory: storage.medium === 'Memory',
-    ...omitUndefined({ storageClassName }),
-    ...(limit === undefined ? {} : { memoryLimit: String(limit) }),
-    ...omitUndefined({
-      nodeSelector: pod.nodeSelector,
-      tolerations: pod.tolerations,
-      imagePullSecrets: pod.imagePullSecrets,
-    }),
-  };
-};
-
 const observeProof = async (
   ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
@@ -247,7 +208,8 @@ export const reconcileProof = async (
     sha256: stored.sha256,
     sizeBytes: BigInt(sizeBytes),
     etcdVersion: stored.etcdVersion,
-    placement: placementOf(ctx, snapshot),
+    member: memberSpecOf(ctx, snapshot),
+    storageClasses: (await ctx.kube.list(resources.storageclasses, { signal })).items,
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
   });

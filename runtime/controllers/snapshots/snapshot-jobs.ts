@@ -1,14 +1,16 @@
 /** Job and status helpers shared by the snapshot and restore test reconcilers. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
+import { helperSource } from '../../../api/helper-pod.ts';
 import { named } from '../../core/cluster/rule.ts';
 import type { ObjectName } from '../../core/cluster/steps.ts';
 import type { JobStep, ObservedAgentJob } from '../../core/snapshots/observed-job.ts';
 import type { SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
 import { isKubeError, isRejection, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, type ControllerContext, FIELD_MANAGER } from '../context.ts';
+import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { hasSidecar, hasTerminated, type OwnContainers, ownPhase, relevantContainers } from '../observe/helper-pods.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { unschedulable } from '../observe/pods.ts';
@@ -29,6 +31,15 @@ export type SnapshotContext = Pick<
 };
 
 export const snapshotKind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
+
+/** The spec from which the snapshot's Pods inherit their settings. Undefined if its cluster has no members. */
+export const memberSpecOf = (
+  { caches }: SnapshotContext,
+  { metadata, spec }: Stored<EtcdSnapshot>,
+): EtcdMemberSpec | undefined => {
+  const { name } = spec.clusterRef;
+  return helperSource(name, caches.members.byIndex(clusterKey({ namespace: metadata.namespace ?? '', name })));
+};
 
 /** Compares UIDs, because labels and names can be copied. */
 const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: string | undefined): boolean =>

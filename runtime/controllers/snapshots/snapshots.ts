@@ -34,6 +34,7 @@ import {
   getOwnedJob,
   jobState,
   listJobPods,
+  memberSpecOf,
   observeJob,
   type SnapshotContext,
   startJob,
@@ -241,6 +242,7 @@ export const reconcileSnapshot = async (
     clusterUID: step.clusterUID,
     access: step.access,
     ...scheduleOf(ctx, snapshot),
+    member: memberSpecOf(ctx, snapshot),
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
   });

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
-import { isKubeError, REJECTION_REASONS, resources } from '../../ports/kube.ts';
+import { isRejection, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, patchPod, patchVolume, type StepContext, updateCache } from '../writes.ts';
@@ -37,7 +37,7 @@ export const growVolumes = async (
         ),
       );
     } catch (error) {
-      if (!isKubeError(error, ...REJECTION_REASONS)) throw error;
+      if (!isRejection(error)) throw error;
       return { was: 'refused', cause: { reason: 'VolumeNotGrown', message: error.message } };
     }
   }

@@ -1,5 +1,6 @@
 /** The objects for provisioning a volume ahead of its member: the PersistentVolumeClaim and a placeholder Pod. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { helperPod } from '../../../api/helper-pod.ts';
 import {
   ANNOTATIONS,
   DATA_VOLUME,
@@ -28,24 +29,18 @@ export const earlyVolume = (of: VolumeInput): PersistentVolumeClaim | undefined 
  * and exits.
  */
 export const placeholderPod = (of: VolumeInput): Pod => {
-  const { metadata, spec } = of.spec.template;
+  const { metadata: member, spec: memberSpec } = of.spec.template;
   // With the member's priority, the scheduler would preempt other Pods for a member that may never be added.
-  const { priorityClassName: _priority, initContainers: _steps, containers, ...constraints } = spec;
+  const { priorityClassName: _priority, initContainers: _steps, containers, ...constraints } = memberSpec;
   const claimName = incarnationName(of.member, of.token);
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name: withNameSuffix(claimName, `-${PLACEHOLDER_ROLE}`),
-      namespace: of.namespace,
-      labels: {
-        ...metadata.labels,
-        [LABELS.member]: of.member,
-        [LABELS.incarnation]: of.token,
-        [LABELS.role]: PLACEHOLDER_ROLE,
-      },
-      ...omitUndefined({ annotations: metadata.annotations }),
+  const { metadata, spec } = helperPod(of.spec, {
+    labels: {
+      ...member.labels,
+      [LABELS.member]: of.member,
+      [LABELS.incarnation]: of.token,
+      [LABELS.role]: PLACEHOLDER_ROLE,
     },
+    forMember: { affinity: constraints.affinity },
     spec: {
       ...constraints,
       restartPolicy: 'Never',
@@ -57,5 +52,7 @@ export const placeholderPod = (of: VolumeInput): Pod => {
       })),
       volumes: [{ name: DATA_VOLUME, persistentVolumeClaim: { claimName } }],
     },
-  };
+  });
+  const name = withNameSuffix(claimName, `-${PLACEHOLDER_ROLE}`);
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: of.namespace, ...metadata }, spec };
 };

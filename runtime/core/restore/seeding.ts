@@ -6,6 +6,8 @@
 
 import type { Container, Pod, ResourceRequirements, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import { helperPod } from '../../../api/helper-pod.ts';
+import { helperResources } from '../../../api/helper-resources.ts';
 import {
   ANNOTATIONS,
   CONTAINER,
@@ -20,7 +22,6 @@ import {
   seedPodNameFor,
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { compare } from '../../../api/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
@@ -103,21 +104,6 @@ export const isSeedPod = ({ name }: { readonly name: string }): boolean => name.
 const WORK_DIR = `${DATA_MOUNT}/recovery`;
 const SOURCE_MOUNT = '/source';
 const SOURCE_VOLUME = 'source';
-
-const AGENT_RESOURCES = {
-  requests: { cpu: '50m', memory: '64Mi' },
-  // The agent peaks at about 170 MiB for any database size, encrypted or not, because of buffers awaiting garbage
-  // collection.
-  limits: { memory: '512Mi' },
-} as const;
-
-/** A ResourceQuota on `limits.cpu` rejects a Pod if any container lacks that limit, so the agent inherits etcd's. */
-const agentResourcesFor = ({ template }: EtcdMemberSpec): ResourceRequirements => {
-  const cpu = template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.cpu;
-  if (cpu === undefined) return AGENT_RESOURCES;
-  const { requests, limits } = AGENT_RESOURCES;
-  return { requests: compare(cpu, requests.cpu) < 0 ? { ...requests, cpu } : requests, limits: { ...limits, cpu } };
-};
 
 type Agent = (step: string, args: readonly string[], mounts: Container['volumeMounts']) => Container;
 type Server = (step: string, command: readonly string[], mounts?: VolumeMount[]) => Container;
@@ -289,51 +275,31 @@ const storeServiceAccount = ({ source, spec }: Seeding): string | undefined =>
 
 export const seedPod = (of: Seeding): Pod => {
   const { spec, member, token, namespace, source } = of;
-  const { metadata, spec: pod } = spec.template;
   const name = incarnationName(member, token);
   const serviceAccountName = storeServiceAccount(of);
   const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version);
-  const { agent, server } = builders(of, agentResourcesFor(spec), trustedImage);
+  const { agent, server } = builders(of, helperResources(spec), trustedImage);
   const seedSteps =
     source.from === 'survivor'
       ? fromSurvivor(of, source, { agent, server })
       : fromSnapshot(of, source, { agent, server });
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name: seedPodName(member, token),
-      namespace,
-      labels: {
-        ...metadata.labels,
-        ...clusterLabels(spec.clusterName),
-        // The Services and the scale subresource select the name "etcd", and this Pod must not count as a member.
-        'app.kubernetes.io/name': 'etcd-seed',
-        [LABELS.member]: member,
-        [LABELS.role]: SEED_ROLE,
-      },
-      annotations: {
-        [ANNOTATIONS.clusterUID]: of.clusterUID ?? '',
-        ...omitUndefined({ [ANNOTATIONS.restoring]: of.createdFrom }),
-      },
-      ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),
+  const pod = helperPod(spec, {
+    labels: {
+      ...clusterLabels(spec.clusterName),
+      // The Services and the scale subresource select the name "etcd", and this Pod must not count as a member.
+      'app.kubernetes.io/name': 'etcd-seed',
+      [LABELS.member]: member,
+      [LABELS.role]: SEED_ROLE,
     },
+    annotations: {
+      [ANNOTATIONS.clusterUID]: of.clusterUID ?? '',
+      ...omitUndefined({ [ANNOTATIONS.restoring]: of.createdFrom }),
+    },
+    forMember: { affinity: seedAffinity(spec.template) },
     spec: {
-      // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed.
-      ...omitUndefined({ serviceAccountName }),
-      // A failure is retried in a new Pod from the first step, because etcdutl rejects an existing directory.
-      restartPolicy: 'Never',
-      automountServiceAccountToken: false,
-      enableServiceLinks: false,
+      // A member cannot start until this Pod has run, so it is as urgent as one.
+      ...omitUndefined({ serviceAccountName, priorityClassName: spec.template.spec.priorityClassName }),
       terminationGracePeriodSeconds: 10,
-      ...omitUndefined({
-        securityContext: pod.securityContext,
-        nodeSelector: pod.nodeSelector,
-        affinity: seedAffinity(spec.template),
-        tolerations: pod.tolerations,
-        priorityClassName: pod.priorityClassName,
-        imagePullSecrets: pod.imagePullSecrets,
-      }),
       initContainers: [...seedSteps.steps, server('restore', buildRestoreCommand(of, WORK_DIR))],
       containers: [agent('report', ['--work', WORK_DIR, '--to', `${DATA_MOUNT}/${name}`], [DATA])],
       volumes: [
@@ -344,6 +310,17 @@ export const seedPod = (of: Seeding): Pod => {
           : { name: DATA_VOLUME, persistentVolumeClaim: { claimName: name } },
       ],
     },
+  });
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: seedPodName(member, token),
+      namespace,
+      ...pod.metadata,
+      ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),
+    },
+    spec: pod.spec,
   };
 };
 
@@ -363,7 +340,7 @@ export const memoryFill = (
   const work = { name: MEMORY_WORK_VOLUME, mountPath: MEMORY_WORK_DIR };
   const etcd = spec.template.spec.containers.find(({ name }) => name === CONTAINER);
   // Data written to the tmpfs counts towards the writing container's memory limit, so the agent gets etcd's limit.
-  const { agent, server } = builders(of, etcd?.resources ?? AGENT_RESOURCES);
+  const { agent, server } = builders(of, etcd?.resources ?? helperResources(spec));
   const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK_DIR, work);
   const to = `${DATA_MOUNT}/${incarnationName(member, token)}`;
   return {

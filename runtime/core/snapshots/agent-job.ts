@@ -4,7 +4,8 @@
  */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
-import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
+import type { PodSpec } from 'kubernetes-types/core/v1.js';
+import { type HelperSource, helperPod } from '../../../api/helper-pod.ts';
 import { API_VERSION, GROUP, LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 
@@ -38,34 +39,18 @@ export type AgentJobOptions = {
    * run an image from the EtcdCluster spec.
    */
   readonly serviceAccountName: string | undefined;
-  readonly pod: Pick<
-    PodSpec,
-    | 'containers'
-    | 'imagePullSecrets'
-    | 'initContainers'
-    | 'nodeSelector'
-    | 'terminationGracePeriodSeconds'
-    | 'tolerations'
-    | 'volumes'
-  >;
+  /** The spec of one of the cluster's members, if any is left. */
+  readonly member: HelperSource | undefined;
+  readonly pod: Pick<PodSpec, 'containers' | 'initContainers' | 'terminationGracePeriodSeconds' | 'volumes'>;
 };
 
-/** The user ID matches that of the controller's image. */
-export const RESTRICTED_POD: PodSpec['securityContext'] & object = {
-  runAsNonRoot: true,
-  runAsUser: 65532,
-  runAsGroup: 65532,
-  fsGroup: 65532,
-  fsGroupChangePolicy: 'OnRootMismatch',
-  seccompProfile: { type: 'RuntimeDefault' },
-};
-
-/** The security context for every container of these Jobs. */
-export const RESTRICTED_CONTAINER: Container['securityContext'] & object = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  capabilities: { drop: ['ALL'] },
-};
+/** Evicts the Pod one minute after its node fails, instead of the default five, so that the Job can replace it. */
+const NODE_FAILURE_TOLERATIONS = ['not-ready', 'unreachable'].map((taint) => ({
+  key: `node.kubernetes.io/${taint}`,
+  operator: 'Exists',
+  effect: 'NoExecute',
+  tolerationSeconds: 60,
+}));
 
 export const agentJob = (options: AgentJobOptions): Job => {
   const labels = {
@@ -74,14 +59,21 @@ export const agentJob = (options: AgentJobOptions): Job => {
     [SNAPSHOT_LABEL]: options.snapshot.name,
     [SNAPSHOT_OF_LABEL]: options.cluster,
   };
+  const { metadata, spec } = helperPod(options.member, {
+    labels,
+    spec: { ...omitUndefined({ serviceAccountName: options.serviceAccountName }), ...options.pod },
+  });
+  // Kubernetes uses the first toleration that matches, and members may tolerate a failed node for much longer.
+  const tolerations = [...NODE_FAILURE_TOLERATIONS, ...(spec.tolerations ?? [])];
+  const annotations = { ...metadata.annotations, ...options.annotations };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
       name: options.name,
       namespace: options.snapshot.namespace,
-      labels,
-      ...(options.annotations === undefined ? {} : { annotations: { ...options.annotations } }),
+      ...metadata,
+      ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
       ownerReferences: [
         {
           apiVersion: API_VERSION,
@@ -109,20 +101,7 @@ export const agentJob = (options: AgentJobOptions): Job => {
         // The generated types require both kinds of condition in each rule, but the API server rejects a rule with
         // both.
       } as NonNullable<Job['spec']>['podFailurePolicy'] & object,
-      template: {
-        metadata: { labels },
-        spec: {
-          // A failure is retried in a new Pod from the first step.
-          restartPolicy: 'Never',
-          // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed even
-          // with a ServiceAccount.
-          automountServiceAccountToken: false,
-          ...omitUndefined({ serviceAccountName: options.serviceAccountName }),
-          enableServiceLinks: false,
-          securityContext: RESTRICTED_POD,
-          ...options.pod,
-        },
-      },
+      template: { metadata, spec: { ...spec, tolerations } },
     },
   };
 };

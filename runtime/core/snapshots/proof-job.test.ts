@@ -1,8 +1,29 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { StorageClass } from 'kubernetes-types/storage/v1.js';
+import type { EtcdMemberHelperPodsProofVolume, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, memberSelector } from '../../../api/names.ts';
 import { DEFAULT_INSTALLATION } from '../store/installation.ts';
 import { etcdImage, type ProofJobOptions, proofJob, proofJobName, proofVolumeGiB } from './proof-job.ts';
+
+const storageClass = (name: string, more: Partial<StorageClass> = {}): StorageClass => ({
+  metadata: { name },
+  provisioner: 'csi',
+  reclaimPolicy: 'Delete',
+  ...more,
+});
+
+const memberWith = (
+  change: Partial<EtcdMemberSpec> = {},
+  image = 'registry.example.org/etcd:v3.6.17',
+): EtcdMemberSpec => ({
+  clusterName: 'orders',
+  version: '3.6.17',
+  storage: { medium: '', retention: 'Delete' },
+  template: { metadata: {}, spec: { containers: [{ name: 'etcd', image }], securityContext: { runAsNonRoot: true } } },
+  volumeClaimTemplate: { metadata: {}, spec: { storageClassName: 'fast' } },
+  ...change,
+});
 
 const options: ProofJobOptions = {
   namespace: 'shop',
@@ -14,14 +35,8 @@ const options: ProofJobOptions = {
   sha256: 'a'.repeat(64),
   sizeBytes: 20_512n,
   etcdVersion: '3.6.16',
-  placement: {
-    image: 'registry.example.org/etcd:v3.6.17',
-    imageVersion: '3.6.17',
-    inMemory: false,
-    storageClassName: 'fast',
-    memoryLimit: '2Gi',
-    tolerations: [{ key: 'etcd', operator: 'Exists' }],
-  },
+  member: memberWith(),
+  storageClasses: [storageClass('fast')],
   agentImage: 'agent:1',
   installation: DEFAULT_INSTALLATION,
 };
@@ -86,17 +101,49 @@ describe('the restore test Job', () => {
     const [volume] = podOf({ sizeBytes: 3n << 30n })?.spec?.volumes ?? [];
     const pvc = volume?.ephemeral?.volumeClaimTemplate?.spec;
     assert.deepEqual([pvc?.resources?.requests?.storage, pvc?.storageClassName], ['7Gi', 'fast']);
-    const [memory] = podOf({ placement: { inMemory: true } })?.spec?.volumes ?? [];
+    const { volumeClaimTemplate: _, ...inMemory } = memberWith({ storage: { medium: 'Memory', retention: 'Delete' } });
+    const [memory] = podOf({ member: inMemory })?.spec?.volumes ?? [];
     assert.deepEqual(memory?.emptyDir, { sizeLimit: '1Gi' });
     assert.equal(proofVolumeGiB(384n << 20n), 1n);
     assert.equal(proofVolumeGiB((384n << 20n) + 1n), 2n);
   });
 
+  const volumeOf = (proofVolume: EtcdMemberHelperPodsProofVolume, change: Partial<ProofJobOptions> = {}): string => {
+    const [volume] = podOf({ member: memberWith({ helperPods: { proofVolume } }), ...change })?.spec?.volumes ?? [];
+    const pvc = volume?.ephemeral?.volumeClaimTemplate?.spec;
+    return pvc === undefined
+      ? `emptyDir ${volume?.emptyDir?.sizeLimit}`
+      : `${pvc.storageClassName} ${pvc.resources?.requests?.storage}`;
+  };
+
+  test('uses the class, minimum size or emptyDir from the spec', () => {
+    assert.equal(volumeOf({ minSize: '4Gi' }), 'fast 4Gi');
+    assert.equal(volumeOf({ minSize: '4Gi' }, { sizeBytes: 3n << 30n }), 'fast 7Gi');
+    assert.equal(volumeOf({ storageClassName: 'misspelt' }), 'misspelt 1Gi');
+    assert.equal(volumeOf({ emptyDir: true }), 'emptyDir 1Gi');
+  });
+
+  test('never puts the decrypted data on a volume that would be retained', () => {
+    const storageClasses = [storageClass('fast', { reclaimPolicy: 'Retain' }), storageClass('scratch')];
+    assert.equal(volumeOf({}, { storageClasses }), 'emptyDir 1Gi');
+    assert.equal(volumeOf({ storageClassName: 'fast' }, { storageClasses }), 'emptyDir 1Gi');
+    assert.equal(volumeOf({ storageClassName: 'scratch' }, { storageClasses }), 'scratch 1Gi');
+    assert.equal(volumeOf({}, { storageClasses: [] }), 'emptyDir 1Gi', 'manually provisioned volumes');
+    const metadata = { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } };
+    for (const [reclaimPolicy, expected] of [
+      ['Retain', 'emptyDir 1Gi'],
+      ['Delete', 'undefined 1Gi'],
+    ] as const) {
+      const byDefault = [...storageClasses, storageClass('standard', { metadata, reclaimPolicy })];
+      assert.equal(volumeOf({}, { member: undefined, storageClasses: byDefault }), expected);
+    }
+  });
+
   test("runs the etcd version that took the snapshot, from the members' image repository", () => {
-    assert.equal(etcdImage(options.placement, '3.5.35'), 'registry.example.org/etcd:v3.5.35');
-    assert.equal(etcdImage({ inMemory: false }, '3.5.35'), 'quay.io/coreos/etcd:v3.5.35');
+    assert.equal(etcdImage(options.member, '3.5.35'), 'registry.example.org/etcd:v3.5.35');
+    assert.equal(etcdImage(undefined, '3.5.35'), 'quay.io/coreos/etcd:v3.5.35');
     const pinned = 'registry.example.org/etcd@sha256:abc';
-    assert.equal(etcdImage({ inMemory: false, image: pinned, imageVersion: '3.6.17' }, '3.5.35'), pinned);
+    assert.equal(etcdImage(memberWith({}, pinned), '3.5.35'), pinned);
   });
 
   test('has a valid name for every valid snapshot name', () => {

@@ -5,15 +5,19 @@
  */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
-import type { Container, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import type { Container, Volume } from 'kubernetes-types/core/v1.js';
+import type { StorageClass } from 'kubernetes-types/storage/v1.js';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import { helperResources, proofEtcdResources } from '../../../api/helper-resources.ts';
+import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
-import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
+import { agentJob } from './agent-job.ts';
 
 /** The request for the agent, passed as JSON in its environment. It contains no secrets. */
 export type ProofRequest = {
@@ -72,17 +76,6 @@ export const proofVolumeGiB = (snapshotBytes: bigint): bigint => (2n * snapshotB
 /** The Job's name, which is valid for snapshot names of up to 58 characters. */
 export const proofJobName = (snapshot: string): string => `${snapshot}-test`;
 
-/** Member settings that the restore test's Pod needs too, because it runs the same etcd. */
-export type ProofPlacement = Pick<PodSpec, 'nodeSelector' | 'tolerations' | 'imagePullSecrets'> & {
-  /** The members' image with its tag. Undefined if no member is left. */
-  readonly image?: string | undefined;
-  readonly imageVersion?: string | undefined;
-  readonly storageClassName?: string | undefined;
-  /** In-memory members have no StorageClass that the restore test could use. */
-  readonly inMemory: boolean;
-  readonly memoryLimit?: string | undefined;
-};
-
 export type ProofJobOptions = {
   readonly namespace: string;
   readonly name: string;
@@ -95,28 +88,54 @@ export type ProofJobOptions = {
   readonly sizeBytes: bigint;
   /** The etcd version that took the snapshot, which is also used to open it. */
   readonly etcdVersion: string;
-  readonly placement: ProofPlacement;
+  /** The spec of one of the cluster's members, whose settings the Pod inherits. Undefined if no member is left. */
+  readonly member: EtcdMemberSpec | undefined;
+  readonly storageClasses: readonly StorageClass[];
   readonly agentImage: string;
   readonly installation: Installation;
 };
 
 /** The members' image with the tag of another version. It is from the same repository, so the node can pull it. */
-export const etcdImage = ({ image, imageVersion }: ProofPlacement, version: string): string => {
+export const etcdImage = (member: EtcdMemberSpec | undefined, version: string): string => {
+  const image = member?.template.spec.containers.find(({ name }) => name === CONTAINER)?.image;
   if (image === undefined) return `${DEFAULT_IMAGE_REPOSITORY}:v${version}`;
-  const tag = `:v${imageVersion}`;
+  const tag = `:v${member?.version}`;
   return image.endsWith(tag) ? `${image.slice(0, -tag.length)}:v${version}` : image;
 };
 
-const volume = ({ placement, sizeBytes }: ProofJobOptions): Volume => {
-  const size = `${proofVolumeGiB(sizeBytes)}Gi`;
-  if (placement.inMemory) return { name: VOLUME, emptyDir: { sizeLimit: size } };
+const isDefaultClass = ({ metadata }: StorageClass): boolean =>
+  metadata?.annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true';
+
+/**
+ * Whether the volume would outlive the Pod with the decrypted data on it. Without a StorageClass object, the members'
+ * volumes are provisioned manually, and those are retained by default. If the class that the user named for restore
+ * tests does not exist, the Pod stays pending, so that the mistake is reported.
+ */
+const wouldBeRetained = (
+  name: string | undefined,
+  isNamedByUser: boolean,
+  classes: readonly StorageClass[],
+): boolean => {
+  const found = classes.filter((one) => (name === undefined ? isDefaultClass(one) : one.metadata?.name === name));
+  return found.length === 0 ? !isNamedByUser : found.some(({ reclaimPolicy }) => reclaimPolicy === 'Retain');
+};
+
+const volume = ({ member, storageClasses, sizeBytes }: ProofJobOptions): Volume => {
+  const settings = member?.helperPods?.proofVolume ?? {};
+  const { minSize = 0, storageClassName = member?.volumeClaimTemplate?.spec.storageClassName } = settings;
+  // In-memory members have no StorageClass that the restore test could use.
+  const { emptyDir = member?.storage.medium === 'Memory' && storageClassName === undefined } = settings;
+  const needed = proofVolumeGiB(sizeBytes);
+  const size = (quantityToNumber(minSize) ?? 0) > needed * GIB ? String(minSize) : `${needed}Gi`;
+  if (emptyDir || wouldBeRetained(storageClassName, settings.storageClassName !== undefined, storageClasses))
+    return { name: VOLUME, emptyDir: { sizeLimit: size } };
   return {
     name: VOLUME,
     ephemeral: {
       volumeClaimTemplate: {
         spec: {
           accessModes: ['ReadWriteOnce'],
-          ...omitUndefined({ storageClassName: placement.storageClassName }),
+          ...omitUndefined({ storageClassName }),
           resources: { requests: { storage: size } },
         },
       },
@@ -135,33 +154,22 @@ export const proofJob = (options: ProofJobOptions): Job => {
   const agent = (name: string, step: string): Container => ({
     name,
     image: options.agentImage,
-    imagePullPolicy: 'IfNotPresent',
     command: [...AGENT_COMMAND, step, '--work', WORK_DIR],
-    resources: { requests: { cpu: '50m', memory: '96Mi' }, limits: { memory: '512Mi' } },
-    terminationMessagePolicy: 'FallbackToLogsOnError',
-    securityContext: RESTRICTED_CONTAINER,
+    resources: helperResources(options.member),
     volumeMounts: [work],
   });
   const image =
     store.serviceAccountName === undefined
-      ? etcdImage(options.placement, options.etcdVersion)
+      ? etcdImage(options.member, options.etcdVersion)
       : trustedEtcdImage(options.installation, options.etcdVersion);
-  const { memoryLimit } = options.placement;
   const etcd = (name: string, command: readonly string[]): Container => ({
     name,
     image,
-    imagePullPolicy: 'IfNotPresent',
     command: [...command],
-    resources: {
-      requests: { cpu: '100m', memory: '128Mi' },
-      ...(memoryLimit === undefined ? {} : { limits: { memory: memoryLimit } }),
-    },
-    terminationMessagePolicy: 'FallbackToLogsOnError',
-    securityContext: RESTRICTED_CONTAINER,
+    resources: proofEtcdResources(options.member),
     volumeMounts: [work],
   });
   const fetch = agent(FETCH, 'proof-fetch');
-  const { nodeSelector, tolerations, imagePullSecrets } = options.placement;
   return agentJob({
     name: proofJobName(options.name),
     snapshot: options,
@@ -173,9 +181,9 @@ export const proofJob = (options: ProofJobOptions): Job => {
     ttlSeconds: TTL_SECONDS,
     failFastContainers: [FETCH, COMPARE],
     serviceAccountName: store.serviceAccountName,
+    member: options.member,
     pod: {
       terminationGracePeriodSeconds: 10,
-      ...omitUndefined({ imagePullSecrets, nodeSelector, tolerations }),
       initContainers: [
         {
           ...fetch,

@@ -3,13 +3,15 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
+import type { HelperSource } from '../../../api/helper-pod.ts';
+import { helperResources } from '../../../api/helper-resources.ts';
 import { GROUP, SNAPSHOT_APP } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
-import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
+import { agentJob } from './agent-job.ts';
 import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
 
 /** Label on an EtcdSnapshot with the name of the EtcdSnapshotSchedule that created it. */
@@ -60,7 +62,8 @@ export type SnapshotJobOptions = {
   readonly schedule?: SnapshotRequest['schedule'];
   readonly agentImage: string;
   readonly installation: Installation;
-  readonly imagePullSecrets?: readonly { readonly name: string }[];
+  /** The spec of one of the cluster's members, whose settings the Pod inherits. */
+  readonly member?: HelperSource | undefined;
 };
 
 export const snapshotJob = (options: SnapshotJobOptions): Job => {
@@ -115,27 +118,16 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
     ttlSeconds: TTL_SECONDS,
     failFastContainers: ['snapshot'],
     serviceAccountName: store.serviceAccountName,
+    member: options.member,
     pod: {
-      // Evict the Pod one minute after its node becomes unreachable, instead of the default five.
-      tolerations: ['not-ready', 'unreachable'].map((taint) => ({
-        key: `node.kubernetes.io/${taint}`,
-        operator: 'Exists',
-        effect: 'NoExecute',
-        tolerationSeconds: 60,
-      })),
-      ...(options.imagePullSecrets === undefined ? {} : { imagePullSecrets: [...options.imagePullSecrets] }),
       containers: [
         {
           name: 'snapshot',
           image: options.agentImage,
-          imagePullPolicy: 'IfNotPresent',
           command: [...AGENT_COMMAND, 'snapshot'],
           env,
           ports: [{ name: 'progress', containerPort: AGENT_PORT, protocol: 'TCP' }],
-          resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
-          // The agent writes its report as the termination message. After a crash, the end of the log is used instead.
-          terminationMessagePolicy: 'FallbackToLogsOnError',
-          securityContext: RESTRICTED_CONTAINER,
+          resources: helperResources(options.member),
           ...(mounts.length === 0 ? {} : { volumeMounts: mounts }),
         },
       ],
