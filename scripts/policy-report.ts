@@ -1,4 +1,5 @@
 /** The text and JSON output of `npm run policy`. CI jobs parse the JSON, so never rename or remove its fields. */
+import { plainText } from '../api/plain-text.ts';
 import type { Change, Preview, Rollout } from './policy-preview.ts';
 
 export type Line = {
@@ -41,6 +42,15 @@ export const summarize = (lines: readonly Line[], policies: number): Summary => 
   };
 };
 
+const MAX_LINE_LENGTH = 20_000;
+
+/** Messages quote the user's files, which must neither control the terminal nor add lines to a CI log. */
+export const formatLines = (lines: readonly string[], indent = ''): string =>
+  lines.map((line) => `${indent}${plainText(line, MAX_LINE_LENGTH)}\n`).join('');
+
+/** Quotes an invalid name, which could otherwise make its line look like the summary. */
+const formatName = (name: string): string => (/^[\w.-]*$/.test(name) ? name : JSON.stringify(name));
+
 export const formatReport = ({ objects, namespacesWithoutLabels, summary }: Report): string => {
   const { policies, refused, broken, changeAtOnce, changeWithNextEdit, restarts } = summary;
   const changing = (count: number, when: string): string[] =>
@@ -50,9 +60,9 @@ export const formatReport = ({ objects, namespacesWithoutLabels, summary }: Repo
     ...changing(changeAtOnce, `immediately (${formatRestarts(restarts)})`),
     ...changing(changeWithNextEdit, 'with the next edit'),
   ];
-  const unknown = namespacesWithoutLabels.join(', ');
-  const note = unknown === '' ? '' : `No Namespace object found, treated as unlabeled: ${unknown}\n`;
-  return `${objects.map(formatObject).join('')}${note}${counts.join('; ')}\n`;
+  const unknown = namespacesWithoutLabels.map(formatName).join(', ');
+  const notes = unknown === '' ? [] : [`No Namespace object found, treated as unlabeled: ${unknown}`];
+  return objects.map(formatObject).join('') + formatLines([...notes, counts.join('; ')]);
 };
 
 const pluralize = (count: number, one: string, several = `${one}s`): string =>
@@ -72,10 +82,9 @@ const formatObject = (line: Line): string => {
     ...formatChange('changes immediately', line.atOnce),
     ...formatChange('changes with the next edit', line.nextEdit),
   ];
-  const kind = line.kind === 'EtcdCluster' ? '' : ` (${line.kind})`;
-  return messages.length === 0
-    ? ''
-    : `${line.namespace}/${line.name}${kind}\n${messages.map((each) => `  ${each}\n`).join('')}`;
+  const kind = line.kind === 'EtcdCluster' ? '' : ` (${formatName(line.kind)})`;
+  const title = `${formatName(line.namespace)}/${formatName(line.name)}${kind}`;
+  return messages.length === 0 ? '' : formatLines([title]) + formatLines(messages, '  ');
 };
 
 const perPolicy = (what: string, messages: { readonly [policy: string]: string }): string[] =>
