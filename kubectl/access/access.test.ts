@@ -1,31 +1,29 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer as createHttpServer } from 'node:http';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
-import { type AddressInfo, connect as connectTcp, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
-import type { TLSSocket } from 'node:tls';
+import { describe, type TestContext, test } from 'node:test';
+import { getCACertificates, setDefaultCACertificates, type TLSSocket } from 'node:tls';
 import { stringify } from 'yaml';
 import { CLIENT_AUTH, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
-import { resources } from '../../runtime/ports/kube.ts';
+import { isKubeError, resources } from '../../runtime/ports/kube.ts';
+import {
+  CONNECTIONS,
+  createTempDir,
+  KUBECONFIG_VALUES,
+  KUBECONFIGS,
+  listen,
+  setUpConnection,
+} from './access.fixture.ts';
 import { connect, readKubeconfigs } from './access.ts';
+import { resolveLogin } from './kubeconfig.ts';
 
 const root = issue({ subject: 'company', isCA: true });
 /** An intermediate CA. As for kubectl, the kubeconfig need not contain the root. */
 const ca = issue({ subject: 'kubernetes', issuer: root, isCA: true });
 const serverCert = issue({ subject: 'api', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['api.internal'] });
 const clientCert = issue({ subject: 'people', commonName: 'alice', issuer: ca, usages: [CLIENT_AUTH] });
-
-const listen = async (t: TestContext, server: Server): Promise<number> => {
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
-  return (server.address() as AddressInfo).port;
-};
 
 /** An API server that responds to each request with the caller's identity. */
 const apiServer = (t: TestContext): Promise<number> =>
@@ -46,12 +44,6 @@ const apiServer = (t: TestContext): Promise<number> =>
       },
     ),
   );
-
-const createTempDir = async (t: TestContext): Promise<string> => {
-  const directory = await mkdtemp(join(tmpdir(), 'kubeconfig-'));
-  t.after(() => rm(directory, { recursive: true }));
-  return directory;
-};
 
 /** Writes a YAML kubeconfig with some credentials inline and others in files next to it. */
 const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): Promise<string> => {
@@ -93,32 +85,45 @@ test('authenticates with a certificate and a token, and verifies the server agai
   await assert.rejects(callerIdentity(t, await kubeconfig(t, port, { 'tls-server-name': 'other' })), /Unavailable/);
 });
 
-test("uses the kubeconfig's proxy", async (t) => {
-  const port = await apiServer(t);
-  const tunnels: string[] = [];
-  const proxy = createHttpServer();
-  proxy.on('connect', ({ url = '' }, client) => {
-    tunnels.push(url);
-    const server = connectTcp(port, '127.0.0.1', () => {
-      client.write('HTTP/1.1 200 OK\r\n\r\n');
-      server.pipe(client).pipe(server);
+describe('connects as kubectl does', () => {
+  // An HTTPS proxy adds to the default CAs of the process.
+  const defaults = getCACertificates();
+  for (const [name, connection] of Object.entries(CONNECTIONS)) {
+    test(name, async (t) => {
+      const { config, env, route } = await setUpConnection(t, connection);
+      if (connection.expected === 'https') t.after(() => setDefaultCACertificates(defaults));
+      const { access } = await connect({ kubeconfig: config }, env, false);
+      t.after(() => access.close());
+      await createKube({ access })
+        .get({ resource: resources.namespaces, name: 'x' })
+        .catch((error: unknown) => assert.ok(isKubeError(error, 'Unavailable'), String(error)));
+      assert.equal(route(), connection.expected);
     });
-    for (const socket of [server, client]) socket.on('error', () => {});
-  });
-  const proxyPort = await listen(t, proxy);
-  const config = await kubeconfig(t, port, { 'proxy-url': `http://127.0.0.1:${proxyPort}` });
-  assert.equal(await callerIdentity(t, config), 'alice|Bearer word|bob');
-  assert.deepEqual(tunnels, [`127.0.0.1:${port}`]);
-  await assert.rejects(
-    callerIdentity(t, await kubeconfig(t, port, { 'proxy-url': 'socks5://x' })),
-    /Use an http or https proxy/,
-  );
+  }
 });
 
-test('names a kubeconfig that is not valid YAML without quoting its content', async (t) => {
+describe('reads a kubeconfig as kubectl does:', () => {
+  for (const [name, content] of Object.entries(KUBECONFIGS)) {
+    test(name, async (t) => {
+      const path = join(await createTempDir(t), 'config');
+      await writeFile(path, content);
+      const { server, namespace, insecure } = resolveLogin(await readKubeconfigs(path, {}), {}, 0);
+      assert.deepEqual({ server, namespace, insecure }, KUBECONFIG_VALUES);
+    });
+  }
+});
+
+test('names the line of a mistake in a kubeconfig without quoting its content', async (t) => {
   const path = join(await createTempDir(t), 'config');
-  await writeFile(path, 'token: "geheim\n  x: [');
-  await assert.rejects(readKubeconfigs(path, {}), { message: `${path} is not valid YAML.` });
+  const cases = {
+    'a: 1\ntoken: "geheim\\q"': '2: invalid YAML. Double the backslash, or use single quotes.',
+    'contexts:\n- name: a\n  context:\n    namespace: 2024': '4: namespace must be a string. Put it in quotes.',
+    '{"users": [\n{"user": {"password": 1234}}]}': '2: password must be a string. Put it in quotes.',
+  };
+  for (const [content, message] of Object.entries(cases)) {
+    await writeFile(path, content);
+    await assert.rejects(readKubeconfigs(path, {}), { name: 'KubeconfigError', message: `${path}:${message}` });
+  }
 });
 
 test('skips missing files in KUBECONFIG, but requires at least one', async (t) => {

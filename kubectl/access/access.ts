@@ -1,41 +1,55 @@
 /** Connects to the API server that kubectl would use. */
-import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
+import { FileError, readTextFile, type TextFile } from '../files/read.ts';
 import { runCredentialPlugin } from './exec-plugin.ts';
 import {
   type AccessFlags,
   type ConfigFile,
+  findTypeMistake,
   KubeconfigError,
   type Login,
   type Pem,
   resolveLogin,
 } from './kubeconfig.ts';
+import { selectProxy } from './proxy.ts';
+import { routeThroughSocks } from './socks.ts';
+import { readSystemCAs } from './system-cas.ts';
 
-const isNotFound = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT';
+const isNotFound = (error: unknown): boolean =>
+  error instanceof FileError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT';
 
-const parse = async (path: string, source: string): Promise<unknown> => {
+const parseJson = (text: string): unknown => {
   try {
-    if (source.trimStart().startsWith('{')) return JSON.parse(source);
-    return (await import('yaml')).parse(source);
+    return JSON.parse(text);
   } catch {
-    // The parser's error would quote the line, which may contain a token.
-    throw new KubeconfigError(`${path} is not valid YAML.`);
+    return undefined;
   }
+};
+
+const parse = async (file: TextFile): Promise<unknown> => {
+  // Valid JSON saves loading the YAML parser.
+  const json = parseJson(file.text);
+  if (json !== undefined && findTypeMistake(json) === undefined) return json;
+  const { value, place } = (await import('../files/parse.ts')).parseFirstDocument(file);
+  const mistake = findTypeMistake(value);
+  if (mistake !== undefined) throw new KubeconfigError(`${place(mistake.path)}: ${mistake.advice}`);
+  return value;
 };
 
 const read = async (path: string): Promise<ConfigFile | undefined> => {
   try {
-    const full = resolve(path);
-    return { path, directory: dirname(full), content: await parse(path, await readFile(full, 'utf8')) };
+    // A kubeconfig named `-` is a file, not stdin.
+    const file = await readTextFile(path === '-' ? './-' : path);
+    return { path, directory: dirname(resolve(path)), content: await parse(file) };
   } catch (error) {
     if (isNotFound(error)) return undefined;
-    if (error instanceof KubeconfigError) throw error;
-    throw new KubeconfigError(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}.`);
+    throw error instanceof FileError ? new KubeconfigError(error.message) : error;
   }
 };
 
@@ -57,7 +71,7 @@ export const readKubeconfigs = async (flag: string | undefined, env: NodeJS.Proc
 const readPem = async (pem: Pem | undefined): Promise<string | undefined> => {
   if (pem === undefined || 'pem' in pem) return pem?.pem;
   try {
-    return await readFile(pem.file, 'utf8');
+    return (await readTextFile(pem.file)).text;
   } catch (error) {
     const why = isNotFound(error) ? 'does not exist' : 'cannot be read';
     throw new KubeconfigError(`${pem.file}, which your kubeconfig references, ${why}.`);
@@ -67,37 +81,38 @@ const readPem = async (pem: Pem | undefined): Promise<string | undefined> => {
 /** A few concurrent requests are faster than sequential ones, but each additional connection costs a TLS handshake. */
 const MAX_CONNECTIONS = 3;
 
-const proxyEnvFor = ({ proxy }: Login, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined => {
-  if (proxy === undefined) return env.HTTPS_PROXY || env.https_proxy ? env : undefined;
-  if (/^https?:/.test(proxy)) return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy };
-  throw new KubeconfigError('The proxy-url in your kubeconfig is not supported. Use an http or https proxy.');
-};
-
 const loadCredentials = async (login: Login, env: NodeJS.ProcessEnv, canPrompt: boolean): Promise<KubeCredentials> => {
   const plugin = login.exec === undefined ? {} : await runCredentialPlugin(login.exec, canPrompt);
   const inFile = login.tokenFile === undefined ? undefined : await readPem({ file: login.tokenFile });
   const token = inFile?.trim() ?? login.token ?? plugin.token;
   const authorization =
     token !== undefined ? `Bearer ${token}` : login.basic !== undefined ? `Basic ${login.basic}` : undefined;
+  const server = new URL(login.server);
+  const isTls = server.protocol === 'https:';
+  const proxy = selectProxy(server, login.proxy, env);
+  const isSocks = proxy?.protocol.startsWith('socks') === true;
   const options = {
     keepAlive: true,
     maxSockets: MAX_CONNECTIONS,
-    ...omitUndefined({ proxyEnv: proxyEnvFor(login, env) }),
+    ...(proxy === undefined || isSocks ? {} : { proxyEnv: { HTTPS_PROXY: proxy.href, HTTP_PROXY: proxy.href } }),
   };
+  const needsCA = (isTls && !login.insecure) || proxy?.protocol === 'https:';
+  const ca = (await readPem(login.ca)) ?? (needsCA ? await readSystemCAs(env) : undefined);
+  // kubectl verifies an HTTPS proxy with the server's CAs, but Node.js uses only its defaults for that connection.
+  if (proxy?.protocol === 'https:') setDefaultCACertificates([...getCACertificates(), ...[ca ?? []].flat()]);
   const tls = omitUndefined({
-    ca: await readPem(login.ca),
+    ca,
     cert: (await readPem(login.certificate)) ?? plugin.certificate,
     key: (await readPem(login.key)) ?? plugin.key,
     servername: login.serverName,
     // kubectl also trusts an intermediate CA without its root.
     allowPartialTrustChain: true,
   });
-  return {
-    headers: omitUndefined({ authorization, 'impersonate-user': login.impersonate }),
-    agent: login.server.startsWith('https:')
-      ? new HttpsAgent({ ...options, ...tls, rejectUnauthorized: !login.insecure })
-      : new HttpAgent(options),
-  };
+  const agent = isTls
+    ? new HttpsAgent({ ...options, ...tls, rejectUnauthorized: !login.insecure })
+    : new HttpAgent(options);
+  if (isSocks) routeThroughSocks(agent, proxy, isTls);
+  return { headers: omitUndefined({ authorization, 'impersonate-user': login.impersonate }), agent };
 };
 
 export type Connected = {

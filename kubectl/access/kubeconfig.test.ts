@@ -49,9 +49,17 @@ describe('kubeconfigs', () => {
       [{ context: 'nix' }, /a, b: there is no context "nix"\. Choose one with --context: prod, test\./],
       [{ cluster: 'nix' }, /no server for cluster "nix"/],
       [{ user: 'nix' }, /no user "nix"/],
+      [{ server: 'https://a b' }, /is not a URL\. Write https:/],
+      [{ namespace: 'a\u001b[2J' }, /the namespace contains a control character/],
     ];
     for (const [flags, expected] of refusals) assert.throws(() => login(flags), expected);
     assert.throws(() => login({}, [file('empty', {})]), /no context is selected/);
+  });
+
+  it('may omit the scheme of the server, and give no credentials to one without TLS', () => {
+    assert.equal(login({ server: 'prod:6443' }).server, 'https://prod:6443');
+    const { server, token, certificate, impersonate } = login({ server: 'http://prod', as: 'alice' });
+    assert.deepEqual([server, token, certificate, impersonate], ['http://prod', undefined, undefined, 'alice']);
   });
 
   it('may specify a credential plugin', () => {

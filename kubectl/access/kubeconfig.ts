@@ -64,6 +64,36 @@ const fields = (value: unknown): Fields =>
 const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
 const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
+/** The string fields that would otherwise count as unset, for example selecting the default namespace. */
+const STRING_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  context: ['cluster', 'user', 'namespace'],
+  cluster: ['server', 'tls-server-name', 'proxy-url'],
+  user: ['token', 'username', 'password', 'as'],
+};
+
+type TypeMistake = { readonly path: readonly (string | number)[]; readonly advice: string };
+
+/** Finds a value of the wrong type, such as `namespace: 2024`, for which kubectl rejects the whole file. */
+export const findTypeMistake = (content: unknown): TypeMistake | undefined => {
+  const check = (type: 'string' | 'boolean', value: unknown, ...path: TypeMistake['path']): TypeMistake[] => {
+    const expected = type === 'string' ? 'a string. Put it in quotes' : 'true or false, without quotes';
+    const isValid = value === undefined || value === null || typeof value === type;
+    return isValid ? [] : [{ path, advice: `${path.at(-1)} must be ${expected}.` }];
+  };
+  const inEntries = Object.entries(STRING_FIELDS).flatMap(([of, names]) =>
+    items(fields(content)[`${of}s`]).flatMap((entry, index) => {
+      const at = [`${of}s`, index];
+      const value = fields(fields(entry)[of]);
+      return [
+        ...check('string', fields(entry).name, ...at, 'name'),
+        ...names.flatMap((name) => check('string', value[name], ...at, of, name)),
+        ...check('boolean', value['insecure-skip-tls-verify'], ...at, of, 'insecure-skip-tls-verify'),
+      ];
+    }),
+  );
+  return [...check('string', fields(content)['current-context'], 'current-context'), ...inEntries][0];
+};
+
 type Entry = { readonly value: Fields; readonly file: ConfigFile };
 
 /** As in kubectl, the first file that defines the name wins. */
@@ -161,17 +191,35 @@ export const resolveLogin = (files: readonly ConfigFile[], flags: AccessFlags, n
       `${formatPaths(files)}: there is no user "${userName}", which context "${name}" references.`,
     );
   }
+  const namespace = flags.namespace ?? text(context?.value.namespace) ?? 'default';
+  // The namespace appears in messages and in commands to copy.
+  if (/\p{C}/u.test(namespace)) {
+    throw new KubeconfigError(
+      `${formatPaths(files)}: the namespace contains a control character. Correct it in context "${name}" or in --namespace.`,
+    );
+  }
+  const insecure = cluster.value['insecure-skip-tls-verify'] === true;
+  const ca = pem(cluster, 'certificate-authority');
+  const hasTlsSettings = insecure || ca !== undefined || (user && pem(user, 'client-certificate')) !== undefined;
+  const url = server.includes('://') ? server : `${hasTlsSettings ? 'https' : 'http'}://${server}`;
+  const protocol = URL.parse(url)?.protocol;
+  if (protocol !== 'https:' && protocol !== 'http:') {
+    throw new KubeconfigError(
+      `${formatPaths(files)}: the server of cluster "${clusterName}" is not a URL. Write https://HOST:PORT.`,
+    );
+  }
   return {
     context: name ?? clusterName,
-    server,
-    namespace: flags.namespace ?? text(context?.value.namespace) ?? 'default',
-    insecure: cluster.value['insecure-skip-tls-verify'] === true,
+    server: url,
+    namespace,
+    insecure,
     ...omitUndefined({
-      ca: pem(cluster, 'certificate-authority'),
+      ca,
       serverName: text(cluster.value['tls-server-name']),
       proxy: text(cluster.value['proxy-url']),
     }),
-    ...(user === undefined ? {} : parseCredentials(user, cluster, now)),
+    // Like kubectl, never send credentials in plaintext, where a proxy could read them.
+    ...(user === undefined || protocol === 'http:' ? {} : parseCredentials(user, cluster, now)),
     ...omitUndefined({ impersonate: flags.as ?? text(user?.value.as) }),
   };
 };

@@ -52,7 +52,7 @@ it('finds the line of a field, or of its closest parent', () => {
 });
 
 it('reads only the first document of a kubeconfig', () => {
-  const first = (text: string): unknown => parseFirstDocument({ name: 'f', text });
+  const first = (text: string): unknown => parseFirstDocument({ name: 'f', text }).value;
   assert.deepEqual(first('# a\n%YAML 1.1\n---\na: yes\n---\n[broken'), { a: true });
   assert.deepEqual(first('--- {a: 1}\r\n...\r\n'), { a: 1 });
   assert.deepEqual([first(''), first('# a\n'), first('---\n---\na: 1')], [null, null, null]);

@@ -15,11 +15,13 @@ import {
   TOO_DEEP,
 } from './yaml-document.ts';
 
-export type LoadedObject = {
-  readonly value: Readonly<Record<string, unknown>>;
-  /** `file:line` of a field, or of the object if the path is empty. */
+type Loaded<T> = {
+  readonly value: T;
+  /** `file:line` of a field, or of the value itself if the path is empty. */
   place(path?: Path): string;
 };
+
+export type LoadedObject = Loaded<Readonly<Record<string, unknown>>>;
 
 type Document = { readonly value: unknown; readonly excerpt: Excerpt };
 
@@ -123,11 +125,14 @@ export const parseObjects = (file: TextFile): LoadedObject[] =>
   });
 
 /** Parses a kubeconfig, of which kubectl reads only the first document, even if that is empty. */
-export const parseFirstDocument = (source: TextFile): unknown => {
+export const parseFirstDocument = (source: TextFile): Loaded<unknown> => {
   const file = withYamlLineBreaks(source);
   const content = file.text.search(/^(?![ \t]*(?:#|$)|%)/m);
-  if (content < 0) return null;
-  const length = file.text.slice(content).search(/\n(?:---|\.\.\.)(?:\s|$)/);
-  const end = length < 0 ? file.text.length : content + length + 1;
-  return parseYamlDocument({ file, start: 0, end }, createAliasBudget());
+  const length = content < 0 ? -1 : file.text.slice(content).search(/\n(?:---|\.\.\.)(?:\s|$)/);
+  const excerpt = { file, start: 0, end: length < 0 ? file.text.length : content + length + 1 };
+  const findLine = createLineFinder(excerpt);
+  return {
+    value: parseYamlDocument(excerpt, createAliasBudget()),
+    place: (path = []) => formatPlace(file.name, findLine(path)),
+  };
 };
