@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
-import { createValidator, readFiles } from './policy-files.ts';
+import { readFiles } from './policy-files.ts';
 import type { Report } from './policy-report.ts';
+import { createValidator } from './policy-schema.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -16,6 +17,9 @@ const manifest = (kind: string, name: string, spec: string, namespace = 'shop'):
 const memory = (amount: string): string => `defaults: {resources: {limits: {memory: ${amount}}}}`;
 
 const asJson = (name: string): string => JSON.stringify(parse(manifest('EtcdCluster', name, '{version: 3.6.16}')));
+
+const FORGED = '9 objects, 1 policy: 0 refused, 0 broken';
+const HOSTILE = `"a\\e[2J\\x9b\\u202e\\n${FORGED}"`;
 
 const FILES = {
   'formats/namespace.yaml':
@@ -34,8 +38,15 @@ const FILES = {
     manifest('EtcdCluster', 'version', '{version: 3.6.16}').replace('/v1alpha2', ''),
     manifest('EtcdDefrag', 'not-limited', '{clusterRef: {name: demo}}'),
     'apiVersion: etcd-operator.cozystack.io/v1alpha2\nkind: EtcdCluster\nmetadata:\nspec: {version: 3.6.16}\n',
+    'kind: EtcdCluster\nmetadata: {name: bare}\nspec: {version: 3.6.16}\n',
   ].join('---\n'),
   'mistyped-policy/a.yaml': `${manifest('EtcdPolicy', 'any', '{mode: Enforce}')}---\n${manifest('ETCDPolicy', 'strict', '{mode: Enforce}')}`,
+  'escapes/a.yaml': [
+    manifest('EtcdCluster', HOSTILE, `{version: 3.6.16, ${HOSTILE}: 1}`, `"${FORGED}"`),
+    manifest(HOSTILE, 'a', '{}', HOSTILE),
+  ].join('---\n'),
+  'escapes-policy/a\u001b[2J\n.yaml': manifest('EtcdPolicy', HOSTILE, `{mode: Enforce, ${HOSTILE}: 1}`),
+  'broken-namespace/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata:\n\tname: shop',
   'empty/all.yaml': '',
   'boolean-label/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {paid: yes}}',
   'no-anchor/a.yaml': manifest('EtcdCluster', 'demo', '*spec'),
@@ -85,13 +96,16 @@ before(async () => {
 });
 after(() => rm(directory, { recursive: true }));
 
-const run = (...args: string[]) => {
+const runWithInput = (input: string, ...args: string[]) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'scripts/policy.ts'), ...args], {
     cwd: directory,
+    input,
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
 };
+
+const run = (...args: string[]) => runWithInput('', ...args);
 
 test('the command reports how a policy affects the clusters in a directory, and what changes immediately', () => {
   assert.deepEqual(run('--claims', 'claims', '--policies', 'next', '--was', 'was'), {
@@ -141,10 +155,10 @@ test('schema validation errors are reported with their file', () => {
   const { status, stderr } = run('--claims', 'claims', '--policies', 'wrong');
   assert.equal(status, 2);
   assert.deepEqual(stderr.trim().split('\n').sort(), [
-    'wrong/typo.yaml: EtcdPolicy typo: spec.limits.replica is an unknown field',
-    'wrong/typo.yaml: EtcdPolicy typo: spec.mode must be one of "Audit", "Enforce"',
-    'wrong/typo.yaml: EtcdPolicy typo: spec.patches.0.operations is missing',
-    'wrong/typo.yaml: EtcdPolicy typo: spec.patches.0.target must be one of "EtcdCluster", "EtcdMember", "Service", "EtcdSnapshotSchedule"',
+    'wrong/typo.yaml:4: EtcdPolicy typo: spec.limits.replica is an unknown field',
+    'wrong/typo.yaml:4: EtcdPolicy typo: spec.mode must be one of "Audit", "Enforce"',
+    'wrong/typo.yaml:4: EtcdPolicy typo: spec.patches.0.operations is missing',
+    'wrong/typo.yaml:4: EtcdPolicy typo: spec.patches.0.target must be one of "EtcdCluster", "EtcdMember", "Service", "EtcdSnapshotSchedule", "HelperPod"',
   ]);
 });
 
@@ -173,15 +187,18 @@ test('a misspelled kind or version in our API group is reported as broken, and i
   assert.deepEqual(
     (JSON.parse(claims.stdout) as Report).objects.map(({ broken }) => broken),
     [
-      ['etcd-operator.cozystack.io has no kind "Etcdcluster"'],
-      ['apiVersion must be one of "etcd-operator.cozystack.io/v1alpha2"'],
-      ['metadata must be object'],
+      [
+        'mistyped/a.yaml:2: etcd-operator.cozystack.io has no kind "Etcdcluster"; write a kind such as EtcdCluster or EtcdPolicy, with these capitals',
+      ],
+      ['mistyped/a.yaml:6: apiVersion must be one of "etcd-operator.cozystack.io/v1alpha2"'],
+      ['mistyped/a.yaml:18: metadata is missing'],
+      ['mistyped/a.yaml:21: apiVersion is missing'],
     ],
   );
   assert.equal(claims.status, 1);
   const policies = run('--claims', 'claims', '--policies', 'mistyped-policy');
   assert.equal(policies.status, 2);
-  assert.match(policies.stderr, /^mistyped-policy\/a\.yaml: .* has no kind "ETCDPolicy"/);
+  assert.match(policies.stderr, /^mistyped-policy\/a\.yaml:7: .* has no kind "ETCDPolicy"/);
 });
 
 test('the exit code is 2 if there is nothing to evaluate', () => {
@@ -190,28 +207,80 @@ test('the exit code is 2 if there is nothing to evaluate', () => {
   assert.match(stderr, /^empty: no EtcdCluster/);
 });
 
+test('a path may be a file or stdin', () => {
+  const { status, stdout } = runWithInput(asJson('piped'), '--claims', '-', '--policies', 'harmless/any.yaml');
+  assert.deepEqual([status, stdout.split('\n').at(-2)], [0, '1 object, 1 policy: 0 refused, 0 broken']);
+});
+
+test('text from the files neither controls the terminal nor forges a line', () => {
+  const results = [
+    run('--claims', 'escapes', '--policies', 'harmless'),
+    run('--claims', 'escapes', '--policies', 'harmless', '-o', 'json'),
+    run('--claims', 'claims', '--policies', 'escapes-policy'),
+  ];
+  assert.deepEqual(
+    results.map(({ status }) => status),
+    [1, 1, 2],
+  );
+  for (const line of results.flatMap(({ stdout, stderr }) => (stdout + stderr).split('\n'))) {
+    assert.doesNotMatch(line, /\p{C}/u);
+    assert.ok(!line.trimStart().startsWith(FORGED), line);
+  }
+});
+
 const check = await createValidator(root);
+
+test('a wrong value is reported with what to write', () => {
+  const messages = (kind: string, spec: string): string[] =>
+    check(kind, parse(manifest(kind, 'demo', spec))).map(({ message }) => message);
+  const spec =
+    '{version: 3.6, replicas: "3", storage: {size: 8GB}, resources: {limits: {cpu: 0.5}}, nodeSelector: {a/b: 1}}';
+  assert.deepEqual(messages('EtcdCluster', spec).sort(), [
+    'spec.nodeSelector.a/b must be string; put it in quotes',
+    'spec.replicas must be integer; remove the quotes',
+    'spec.resources.limits.cpu is 0.5, but a fraction must be a string; write "0.5" or 500m',
+    'spec.storage.size is "8GB", which is not a quantity; write 8Gi, or 8G for powers of 1000',
+    'spec.version is 3.6; write all three numbers of the release, such as 3.6.16',
+  ]);
+  assert.match(messages('EtcdCluster', '{version: v3.6.16}').join(), /write 3\.6\.16, without a leading v/);
+  assert.match(messages('EtcdPolicy', `{mode: Enforce, ${memory('1GB')}}`).join(), /write 1Gi/);
+});
+
+test('empty fields of a policy are unset, but a null inside the value of a patch is kept', () => {
+  const patches = '[{target: EtcdCluster, operations: [{op: add, path: /spec/a, value: {b: }}]}]';
+  const policy = parse(manifest('EtcdPolicy', 'demo', `{mode: Enforce, limits: , patches: ${patches}}`));
+  assert.deepEqual(check('EtcdPolicy', policy), []);
+  assert.deepEqual([policy.spec.limits, policy.spec.patches[0].operations[0].value], [undefined, { b: null }]);
+});
+
+test('an unreadable Namespace is an error, because its policies would not apply', async () => {
+  const { unreadable } = await readFiles(join(directory, 'broken-namespace'), check);
+  assert.match(unreadable.join(), /a\.yaml:4: invalid YAML\. Indent with spaces/);
+});
 
 test('invalid YAML and duplicate policy names are errors, but templates for unrelated objects are ignored', async () => {
   const { unreadable } = await readFiles(join(directory, 'unreadable'), check);
-  assert.match(unreadable.join(), /unreadable\/a\.yaml: invalid YAML: /);
+  assert.match(unreadable.join(), /unreadable\/a\.yaml:\d+: invalid YAML/);
   assert.match(
     (await readFiles(join(directory, 'no-anchor'), check)).unreadable.join(),
-    /no-anchor\/a\.yaml: invalid YAML: /,
+    /no-anchor\/a\.yaml:\d+: invalid YAML/,
   );
   const { policyErrors: wrongPolicies } = await readFiles(join(directory, 'twice'), check);
-  assert.match(wrongPolicies.join(), /twice\/b\.yaml: EtcdPolicy any: another policy has the same name/);
+  assert.match(wrongPolicies.join(), /twice\/b\.yaml:3: EtcdPolicy any: another policy has the same name/);
   assert.deepEqual((await readFiles(join(directory, 'claims'), check)).unreadable, []);
 });
 
 test('a Namespace with a label that is not a string is an error, because no policy would match it', async () => {
   const { unreadable } = await readFiles(join(directory, 'boolean-label'), check);
-  assert.match(unreadable.join(), /a\.yaml: Namespace shop: the value of label "paid" must be a string/);
+  assert.match(unreadable.join(), /a\.yaml:3: Namespace shop: the value of label "paid" must be a string/);
 });
 
 test('validation errors are attached to their EtcdCluster, so that the others are still evaluated', async () => {
   const { manifests } = await readFiles(join(directory, 'unfinished'), check);
-  assert.deepEqual(manifests[0]?.errors.toSorted(), ['spec.replicas must be integer', 'spec.version is missing']);
+  assert.deepEqual(manifests[0]?.errors.map((error) => relative(directory, error)).toSorted(), [
+    'unfinished/a.yaml:4: spec.replicas must be integer',
+    'unfinished/a.yaml:4: spec.version is missing',
+  ]);
 });
 
 test("EtcdClusters get the API server's defaults and keep the user's values", () => {

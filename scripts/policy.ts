@@ -9,22 +9,24 @@ import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { Struct } from '../functions/composing/protocol.ts';
-import { createValidator, type Files, type Manifest, readFiles } from './policy-files.ts';
+import { displayName } from '../kubectl/files/read.ts';
+import { toJson } from '../kubectl/util/terminal.ts';
+import { type Files, type Manifest, readFiles } from './policy-files.ts';
 import { EMPTY_PREVIEW, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
-import { formatReport, type Line, type Report, summarize } from './policy-report.ts';
+import { formatLines, formatReport, type Line, type Report, summarize } from './policy-report.ts';
+import { createValidator } from './policy-schema.ts';
 
 const root = join(import.meta.dirname, '..');
 
 const EXIT_INVALID_INPUT = 2;
 
 const command = new Command('policy')
-  .description('Evaluate EtcdPolicies against the manifests in a directory, without a cluster.')
-  .requiredOption(
-    '--claims <dir>',
-    'directory with EtcdClusters, other objects that policies limit, and their Namespaces',
+  .description(
+    'Evaluate EtcdPolicies against manifests, without a cluster. Each path is a directory, a file or - for stdin.',
   )
-  .requiredOption('--policies <dir>', 'directory with the proposed EtcdPolicies')
-  .option('--was <dir>', 'directory with the current EtcdPolicies, to also report changes to running clusters')
+  .requiredOption('--claims <path>', 'EtcdClusters, other objects that policies limit, and their Namespaces')
+  .requiredOption('--policies <path>', 'the proposed EtcdPolicies')
+  .option('--was <path>', 'the current EtcdPolicies, to also report changes to running clusters')
   .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_INVALID_INPUT));
 
@@ -39,6 +41,8 @@ type Input = {
 };
 
 const readInput = async ({ claims, policies, was }: Options): Promise<Input> => {
+  if ([claims, policies, was].filter((path) => path === '-').length > 1)
+    throw new Error('Only one of --claims, --policies and --was can read stdin. Pass the others as files.');
   const check = await createValidator(root);
   const [clusterFiles, next, before] = await Promise.all([
     readFiles(claims, check),
@@ -49,17 +53,17 @@ const readInput = async ({ claims, policies, was }: Options): Promise<Input> => 
   const mistakes = new Set([
     ...clusterFiles.unreadable,
     ...[next, before].flatMap((files) => [...(files?.unreadable ?? []), ...(files?.policyErrors ?? [])]),
-    ...[...next.unknown, ...(before?.unknown ?? [])].map(
-      ({ file, errors: mistakes }) => `${file}: ${mistakes.join('; ')}`,
-    ),
+    ...[...next.unknown, ...(before?.unknown ?? [])].flatMap(({ errors }) => errors),
   ]);
   // A failed export leaves an empty file, which must not be mistaken for a directory without violations.
   if (clusterFiles.manifests.length + clusterFiles.unreadable.length === 0) {
-    mistakes.add(`${claims}: no EtcdCluster or other object that policies limit, in any .yaml, .yml or .json file`);
+    mistakes.add(
+      `${displayName(claims)}: no EtcdCluster or other object that policies limit, in any .yaml, .yml or .json file`,
+    );
   }
-  if (next.policies.length === 0)
-    mistakes.add(`${policies}: no EtcdPolicy found; pass the directory that contains your policies`);
-  if (mistakes.size > 0) throw new Error([...mistakes].join('\n'));
+  if (next.policies.length + next.unreadable.length === 0)
+    mistakes.add(`${displayName(policies)}: no EtcdPolicy found; pass the directory that contains your policies`);
+  if (mistakes.size > 0) throw new AggregateError(mistakes);
   const composition = parse(await readFile(join(root, 'compositions/etcdcluster.yaml'), 'utf8'));
   return {
     manifests: clusterFiles.manifests,
@@ -95,9 +99,9 @@ const run = async (options: Options): Promise<Report> => {
 const options = command.parse().opts<Options>();
 try {
   const report = await run(options);
-  process.stdout.write(options.output === 'json' ? `${JSON.stringify(report, undefined, 2)}\n` : formatReport(report));
+  process.stdout.write(options.output === 'json' ? `${toJson(report)}\n` : formatReport(report));
   process.exitCode = report.summary.refused + report.summary.broken === 0 ? 0 : 1;
 } catch (error) {
-  process.stderr.write(`${(error as Error).message}\n`);
+  process.stderr.write(formatLines(error instanceof AggregateError ? error.errors : [(error as Error).message]));
   process.exitCode = EXIT_INVALID_INPUT;
 }

@@ -31,7 +31,8 @@ export const quantityAdvice = (value: unknown, isCpu = false): string | undefine
   return `is ${shown(value)}, which is not a quantity; write ${amount}${unit}i${decimal}`;
 };
 
-const versionAdvice = (value: unknown): string | undefined => {
+/** What to write instead of a value that is not an etcd version. Undefined if it is one. */
+export const versionAdvice = (value: unknown): string | undefined => {
   const [whole, release] = /^v?(\d{1,9}\.\d{1,9}\.\d{1,9})/i.exec(String(value)) ?? [];
   if (typeof value === 'string' && /^\d+\.\d+\.\d+$/.test(value)) return undefined;
   if (whole !== undefined && typeof value === 'string')
@@ -39,22 +40,18 @@ const versionAdvice = (value: unknown): string | undefined => {
   return `is ${shown(value)}; write all three numbers of the release, such as 3.6.16`;
 };
 
-const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecord(value) ? value : {});
+const adviceFor = (path: readonly string[], value: unknown): string | undefined => {
+  const field = path.join('.');
+  if (field === 'spec.version') return versionAdvice(value);
+  const isResource = path.at(-3) === 'resources' && /^(requests|limits)$/.test(path.at(-2) ?? '');
+  return isResource || field === 'spec.storage.size' ? quantityAdvice(value, path.at(-1) === 'cpu') : undefined;
+};
 
-/** Checks the spec of an EtcdCluster, or a part of one that is found at `at`. */
-export const findSpecMistakes = (spec: unknown, at: readonly string[] = ['spec']): Mistake[] => {
-  const { version, storage, resources } = fieldsOf(spec);
-  const check = (path: readonly string[], value: unknown, advise: typeof versionAdvice): Mistake[] => {
-    const advice = value === undefined || value === null ? undefined : advise(value);
-    return advice === undefined ? [] : [{ path: [...at, ...path], message: `${[...at, ...path].join('.')} ${advice}` }];
-  };
-  return [
-    ...check(['version'], version, versionAdvice),
-    ...check(['storage', 'size'], fieldsOf(storage).size, quantityAdvice),
-    ...['requests', 'limits'].flatMap((kind) =>
-      Object.entries(fieldsOf(fieldsOf(resources)[kind])).flatMap(([name, amount]) =>
-        check(['resources', kind, name], amount, (value) => quantityAdvice(value, name === 'cpu')),
-      ),
-    ),
-  ];
+/** Checks the version and the quantities in the spec of an EtcdCluster, or in a patch for it. */
+export const findSpecMistakes = (value: unknown, path: readonly string[] = ['spec']): Mistake[] => {
+  const advice = value === undefined || value === null ? undefined : adviceFor(path, value);
+  if (advice !== undefined) return [{ path, message: `${path.join('.')} ${advice}` }];
+  return isRecord(value)
+    ? Object.entries(value).flatMap(([key, inner]) => findSpecMistakes(inner, [...path, key]))
+    : [];
 };

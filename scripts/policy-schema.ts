@@ -1,0 +1,123 @@
+/** Defaults and validates the input of `npm run policy` like the API server. */
+import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
+import { API_VERSION } from '../api/names.ts';
+import { type Mistake, quantityAdvice, versionAdvice } from '../kubectl/files/spec-mistakes.ts';
+import { isList, isRecord } from '../kubectl/util/fields.ts';
+import { definitions, type Kind, parseKinds, type Schema } from './schema.ts';
+
+/** Applies the schema's defaults to an object in place, and returns its validation errors. */
+export type Validator = ((kind: string, object: object) => Mistake[]) & {
+  /** Whether the operator's API group has this kind. */
+  hasKind(kind: unknown): boolean;
+};
+
+/** Validates against the CRD and XRD schemas. Their CEL rules are skipped, since only the API server can run them. */
+export const createValidator = async (root: string): Promise<Validator> => {
+  const texts = [...(await definitions(root))];
+  /** Parses only this kind's definition, since parsing all of them takes a second. */
+  const definitionOf = (kind: string): Kind | undefined =>
+    parseKinds(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
+  const schemaOf = (kind: string): Schema => definitionOf(kind)?.schema.properties?.spec ?? {};
+  const known = new Set<unknown>();
+  const hasKind = (kind: unknown): boolean => {
+    if (!known.has(kind) && definitionOf(String(kind))?.kind === String(kind)) known.add(kind);
+    return known.has(kind);
+  };
+  const ajv = new Ajv({
+    ...{ strict: false, allErrors: true, useDefaults: true, validateFormats: false, logger: false },
+    // Errors then include the value and its schema.
+    verbose: true,
+  });
+  const compiled = new Map<string, ValidateFunction>();
+  const check = (kind: string, object: object): Mistake[] => {
+    const validate = compiled.get(kind) ?? ajv.compile(objectSchema(schemaOf(kind)));
+    compiled.set(kind, validate);
+    const { spec } = object as { spec?: unknown };
+    // Crossplane manages this field and adds it to the schema, so it appears in manifests exported with kubectl.
+    if (isRecord(spec)) Reflect.deleteProperty(spec, 'crossplane');
+    dropNulls(object, validate.schema as Schema);
+    return validate(object) ? [] : (validate.errors ?? []).map(toMistake);
+  };
+  return Object.assign(check, { hasKind });
+};
+
+/** The API server treats a null field as unset, unless its schema is nullable or leaves the content open. */
+const dropNulls = (value: unknown, { properties, additionalProperties, items }: Schema): void => {
+  if (isList(value) && items !== undefined) for (const item of value) dropNulls(item, items);
+  if (!isRecord(value)) return;
+  for (const [key, inner] of Object.entries(value)) {
+    const schema = properties?.[key] ?? additionalProperties;
+    if (typeof schema !== 'object') continue;
+    if (inner === null && !('nullable' in schema && schema.nullable)) Reflect.deleteProperty(value, key);
+    else dropNulls(inner, schema);
+  }
+};
+
+const NAME = {
+  type: 'string',
+  pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
+  description: 'Use lower-case letters, digits and hyphens.',
+};
+
+const objectSchema = (spec: Schema): object => ({
+  type: 'object',
+  required: ['apiVersion', 'metadata', 'spec'],
+  properties: {
+    apiVersion: { enum: [API_VERSION] },
+    metadata: {
+      type: 'object',
+      required: ['name'],
+      properties: { name: NAME, namespace: { ...NAME, pattern: `^$|${NAME.pattern}` } },
+    },
+    spec: strict(spec),
+  },
+});
+
+/** Converts to a JSON Schema that rejects unknown fields, as `kubectl apply` does. */
+const strict = (schema: Schema): object => {
+  const { properties, items, additionalProperties, ...rest } = schema;
+  return {
+    ...rest,
+    ...(schema['x-kubernetes-int-or-string'] ? { type: ['integer', 'string'] } : {}),
+    ...(items === undefined ? {} : { items: strict(items) }),
+    ...(typeof additionalProperties === 'object' ? { additionalProperties: strict(additionalProperties) } : {}),
+    ...(properties === undefined
+      ? {}
+      : {
+          properties: Object.fromEntries(Object.entries(properties).map(([name, inner]) => [name, strict(inner)])),
+          additionalProperties: schema['x-kubernetes-preserve-unknown-fields'] === true,
+        }),
+  };
+};
+
+/** Says what to write, where Ajv would only name a type or a regular expression. */
+const describeError = (
+  path: readonly string[],
+  { keyword, params, message = '', data, parentSchema }: ErrorObject,
+): string => {
+  if (keyword === 'additionalProperties') return 'is an unknown field';
+  if (keyword === 'required') return 'is missing';
+  if (keyword === 'enum') return `must be one of ${params.allowedValues.map(quoted).join(', ')}`;
+  if (keyword !== 'type' && keyword !== 'pattern') return message;
+  const { pattern = '', description = '' } = parentSchema as { pattern?: string; description?: string };
+  const isQuantity = pattern.includes('[KMGTPE]i');
+  const advice = isQuantity ? quantityAdvice(data, /cpu/i.test(path.at(-1) ?? '')) : undefined;
+  if (advice !== undefined) return advice;
+  if (path.join('.') === 'spec.version') return versionAdvice(data) ?? message;
+  if (keyword === 'pattern') return `${message}. ${description}`.trim();
+  if (params.type === 'string' && typeof data !== 'object') return `${message}; put it in quotes`;
+  return typeof data === 'string' && /^(\d+|true|false)$/.test(data) ? `${message}; remove the quotes` : message;
+};
+
+const toMistake = (error: ErrorObject): Mistake => {
+  const { instancePath, params } = error;
+  const field: string | undefined = params.additionalProperty ?? params.missingProperty;
+  const steps = instancePath
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+  const path = field === undefined ? steps : [...steps, field];
+  return { path, message: `${path.join('.')} ${describeError(path, error)}` };
+};
+
+const quoted = (value: unknown): string => JSON.stringify(value);
