@@ -2,12 +2,14 @@
  * Updates the status of the EtcdMembers and the EtcdQuorum at the end of a reconcile, and records Events for new
  * problems.
  */
+
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Decision } from '../core/plan.ts';
 import { certificatesCondition } from '../core/report/certificate-report.ts';
 import { memberReport, memberStatus } from '../core/report/member-report.ts';
 import { quorumStatus } from '../core/report/report.ts';
+import { passwordWarning } from '../core/report/security.ts';
 import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError } from '../ports/kube.ts';
 import type { ControllerContext, EventTarget } from './context.ts';
@@ -41,7 +43,7 @@ export const clusterReference = ({ clusterState }: Decision): EventTarget | unde
   return uid === undefined ? undefined : { kind: 'EtcdCluster', name: cluster, namespace, uid };
 };
 
-/** Records an Event when a member or certificate problem first appears. */
+/** Records an Event when a member, certificate or password problem first appears. */
 const recordProblemEvents = (ctx: ControllerContext, decision: Decision, history: StatusHistory): void => {
   const { clusterState } = decision;
   const now = new Set<string>();
@@ -70,12 +72,12 @@ const recordProblemEvents = (ctx: ControllerContext, decision: Decision, history
   const owner = clusterReference(decision);
   // A CA rotation is not a problem, and its steps record their own Events.
   const isFine = certificates === undefined || ['CertificatesValid', 'CaChanging'].includes(certificates.reason);
-  if (!isFine && owner !== undefined) {
-    now.add(certificates.reason);
-    if (!history.reportedProblems.has(certificates.reason)) {
-      const { reason, message } = certificates;
+  for (const problem of [isFine ? undefined : certificates, passwordWarning(clusterState)]) {
+    if (problem === undefined || owner === undefined) continue;
+    const { reason, message } = problem;
+    now.add(reason);
+    if (!history.reportedProblems.has(reason))
       ctx.recordEvent(owner, { type: 'Warning', reason, message, action: 'Observe' });
-    }
   }
   history.reportedProblems = now;
 };

@@ -169,6 +169,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       assert.deepEqual(await accepts(harness, 'second', 'first', undefined), [true, false, false]);
       assert.equal(await harness.read('canary'), 'alive');
       assert.deepEqual(storedPasswords(harness), { password: base64('second'), former: base64('["first"]') });
+      assert.match(harness.quorum?.status?.recovered?.at(-1)?.lost?.message ?? '', /must log in again/);
     },
   },
   {

@@ -142,6 +142,7 @@ export const restoreScenarios: readonly Scenario[] = [
     verify: async (harness) => {
       await assertRestored(harness);
       assert.deepEqual(await accepts(harness, 'second', 'first', undefined), [true, false, false]);
+      assert.ok(harness.events.some(({ kind, message }) => kind === 'EtcdCluster' && message.includes('log in again')));
     },
     skipCrashes: true,
   },

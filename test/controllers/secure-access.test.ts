@@ -226,6 +226,24 @@ describe('a cluster', () => {
   );
 });
 
+scenario('a root password that ends with a newline is used as it is, with one warning', async (harness) => {
+  const reason = () => harness.quorum?.status?.conditions?.find(({ type }) => type === 'SecurityEnforced')?.reason;
+  setRootPassword(harness, 'first\n');
+  await bootstrapped(harness, { tls: fullTls, ...authOn });
+  assert.ok(isReady(harness));
+  assert.deepEqual(await accepts(harness, 'first\n', 'first'), [true, false]);
+  assert.equal(reason(), 'PasswordEndsWithNewline');
+  setRootPassword(harness, 'first');
+  await harness.until(() => reason() === 'Settled', 'the warning is gone');
+  await harness.settled();
+  assert.deepEqual(await accepts(harness, 'first'), [true]);
+  const warnings = harness.events.filter((event) => event.reason === 'PasswordEndsWithNewline');
+  assert.deepEqual(
+    warnings.map(({ kind, type }) => `${kind} ${type}`),
+    ['EtcdCluster Warning'],
+  );
+});
+
 describe('a root password of more than 72 bytes', () => {
   const LONG = 'x'.repeat(88);
 

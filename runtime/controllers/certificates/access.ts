@@ -98,7 +98,14 @@ const readPassword = (name: string | undefined, view: SecretView | undefined): A
   const length = Buffer.byteLength(value);
   const tooLong = `the root password in Secret ${name} is ${length} bytes long, but etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
   if (length > MAX_PASSWORD_LENGTH) return unavailable('SecretTooLarge', tooLong);
-  return { value, observed: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
+  return {
+    value,
+    observed: {
+      known: true,
+      ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}),
+      ...(/[\r\n]$/.test(value) ? { endsWithNewline: true } : {}),
+    },
+  };
 };
 
 const readStoredPasswords = (view: SecretView | undefined): StoredPasswords => {

@@ -275,6 +275,7 @@ export type ObservedAuth = {
         readonly known: true;
         /** Why etcd would reject setting it. It may still be valid for authentication. */
         readonly tooLong?: string | undefined;
+        readonly endsWithNewline?: true;
       }
     | {
         readonly known: false;

@@ -64,6 +64,8 @@ export type SeedSource =
        * Whether etcd first opens the data unmodified, so that the agent can compare it with the snapshot's manifest.
        */
       readonly opened?: true | undefined;
+      /** Whether opened data is accepted even if none of the known root passwords is valid for it. */
+      readonly loginOptional?: true | undefined;
       /** The checksum that the stored bytes must have, if an EtcdSnapshot records one. */
       readonly sha256?: string | undefined;
     };
@@ -361,6 +363,8 @@ export type Step =
   /** One status write: the new cluster ID, the source of its data, and the end of the operation. */
   | {
       readonly do: 'CompleteRecovery';
+      /** What the user must do about clients. */
+      readonly advice?: string;
       readonly clusterID: string;
       readonly revision: bigint;
       /** Describes to the user which data was lost. */
@@ -439,7 +443,13 @@ export type Step =
   /** One status write, after an uncached read confirms that no old Pod is left. */
   | { readonly do: 'StartRestored' }
   /** One status write: the new cluster ID, the replaced one, and the end of the operation. */
-  | { readonly do: 'CompleteRestoreInPlace'; readonly clusterID: string; readonly revision: bigint }
+  | {
+      readonly do: 'CompleteRestoreInPlace';
+      readonly clusterID: string;
+      readonly revision: bigint;
+      /** What the user must do about clients. */
+      readonly advice?: string;
+    }
   /** Deletes only the objects that the restore created, Pods first, and closes its record once they are gone. */
   | {
       readonly do: 'GiveUpRestore';

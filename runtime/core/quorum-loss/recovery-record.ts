@@ -9,6 +9,7 @@ import type {
   EtcdQuorumRecovered,
 } from '../../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { adviceClause } from '../../../api/password-clients.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { toStoreFields } from '../store/stores.ts';
 import type { LastKnownRevision } from './survivors.ts';
@@ -37,8 +38,9 @@ const describeSource = ({ survivor, etcdSnapshot, uri }: Recovered): string =>
 const lossRecord = (
   from: Recovered,
   { at, until, ...of }: DataLoss & { readonly at: string; readonly until: string | undefined },
+  advice: string | undefined,
 ): NonNullable<EtcdQuorumRecovered['lost']> => ({
-  message: `${at}: recovered from ${describeSource(from)} at revision ${of.revision}; ${describeDataLoss(of)}`,
+  message: `${at}: recovered from ${describeSource(from)} at revision ${of.revision}; ${describeDataLoss(of)}${adviceClause(advice)}`,
   fromRevision: String(of.revision + 1n),
   ...(of.last === undefined || of.last.revision <= of.revision ? {} : { toRevision: String(of.last.revision) }),
   ...omitUndefined({ since: of.takenAt, until }),
@@ -90,6 +92,6 @@ export const recoveryRecord = (
     revisionBefore: revision,
     revisionAfter: String(step.revision),
     ...omitUndefined({ snapshot }),
-    lost: lossRecord(from, { at, until: lostAt, revision: BigInt(revision), takenAt, last }),
+    lost: lossRecord(from, { at, until: lostAt, revision: BigInt(revision), takenAt, last }, step.advice),
   };
 };

@@ -304,6 +304,28 @@ describe('a recovery that a newer controller started from an unknown store type'
   });
 });
 
+it('a recovery from a file without a hash has etcd open it before the lost cluster is fenced', () => {
+  const seedSource = (options: { skipHashCheck?: boolean }): unknown => {
+    const source = { pvc: { claimName: 'old', subPath: 'db' }, ...options };
+    const recovery = { source: 'pvc://old/db', clusterID: 'c1', revision: '0', location: source };
+    const operation = {
+      id: 'op-1',
+      kind: 'RecoverQuorum',
+      target: 'demo-0',
+      step: 'filling',
+      since,
+      incarnation: 'ddddd',
+      recovery,
+    };
+    const s = setup(LOST, { recovery: { source, clusterID: 'c1', acceptDataLoss: true }, status: { operation } });
+    const { step } = plan(s.observed);
+    assert.ok(step.do === 'Seed' && step.source.from === 'snapshot', step.do);
+    return [step.source.location.skipHashCheck, step.source.opened, step.source.loginOptional];
+  };
+  assert.deepEqual(seedSource({ skipHashCheck: true }), [true, true, true]);
+  assert.deepEqual(seedSource({}), [undefined, undefined, undefined]);
+});
+
 describe('the recovery invariants', () => {
   const fromSnapshot = (step: string): Change => ({
     recovery: confirmSnapshot('far'),

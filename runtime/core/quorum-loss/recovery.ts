@@ -6,8 +6,11 @@
  * data is copied. A snapshot is downloaded, verified and restored before the lost cluster is touched, so a bad snapshot
  * does no harm.
  */
+
 import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';
@@ -203,6 +206,13 @@ const rejectIfSurvivorIsNewer = (s: ClusterState, { source }: Recovery, revision
   };
 };
 
+/**
+ * Without a hash, only etcd can tell whether a file is usable, so it opens the data before the lost cluster is fenced.
+ * The login is optional, because the controller cannot store another root password until there is a quorum again.
+ */
+const checksFor = ({ skipHashCheck }: StoreLocation): { readonly opened?: true; readonly loginOptional?: true } =>
+  skipHashCheck === true ? { opened: true, loginOptional: true } : {};
+
 const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, incarnation, source, clusterID, stored } = recovery;
   const createSeedPod: Step = {
@@ -212,7 +222,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     source:
       stored === undefined
         ? { from: 'survivor', volume: source, clusterID }
-        : { from: 'snapshot', location: stored.location, sha256: stored.sha256 },
+        : { from: 'snapshot', location: stored.location, sha256: stored.sha256, ...checksFor(stored.location) },
     clusterToken: clusterTokenOf(recovery),
     bump: bumpOf(recovery),
   };
@@ -271,7 +281,13 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
   }
   const last = recovery.lastRevision === undefined ? undefined : { revision: recovery.lastRevision };
   const lostData = describeDataLoss({ revision, takenAt: recovery.takenAt, last });
-  return { do: 'CompleteRecovery', clusterID: next.clusterId, revision: next.revision, lost: lostData };
+  return {
+    do: 'CompleteRecovery',
+    clusterID: next.clusterId,
+    revision: next.revision,
+    lost: lostData,
+    ...omitUndefined({ advice: passwordClientsAdvice(s.quorum) }),
+  };
 };
 
 export const recoverQuorum: Rule<Bootstrapped> = {

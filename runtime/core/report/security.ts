@@ -23,6 +23,15 @@ export const authNotEnforced = ({ quorum, observed: { auth } }: ClusterState): C
     : undefined;
 };
 
+/** The newline is not stripped, because that would change the password of running clusters. */
+export const passwordWarning = ({ quorum, observed: { auth } }: ClusterState): Cause | undefined =>
+  quorum?.spec.auth?.enabled === true && auth?.password.known === true && auth.password.endsWithNewline === true
+    ? {
+        reason: 'PasswordEndsWithNewline',
+        message: `the root password in Secret ${quorum.spec.auth.rootCredentialsSecretName} ends with a newline, which is part of the password, so clients that strip it cannot log in: write the Secret without it, for example with printf instead of echo`,
+      }
+    : undefined;
+
 /** A Pod's TLS settings are fixed at creation, so new settings are enforced only after a rollout. */
 const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
   const { client, peer } = quorum?.spec.tls ?? {};
@@ -48,6 +57,11 @@ export const securityCondition = (s: ClusterState): ConditionValue | undefined =
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
   const gap = tlsGap(s) ?? authNotEnforced(s);
   return gap === undefined
-    ? { status: 'True', reason: 'Settled', message: 'all members enforce the security settings in the spec' }
+    ? {
+        status: 'True',
+        reason: 'Settled',
+        message: 'all members enforce the security settings in the spec',
+        ...passwordWarning(s),
+      }
     : { status: 'False', ...gap };
 };

@@ -2,8 +2,10 @@
  * Builds the Events on the EtcdCluster, each of which describes a step. State is reported in conditions instead; see
  * quorum-conditions.ts.
  */
+
 import type { EventDetails } from '../../../api/event-details.ts';
 import { LABELS } from '../../../api/names.ts';
+import { adviceClause } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 
@@ -176,7 +178,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       return {
         type: 'Normal',
         reason: 'Recovering',
-        message: `the recovered cluster is ${step.clusterID}, at revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist; ${step.lost}`,
+        message: `the recovered cluster is ${step.clusterID}, at revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist; ${step.lost}${adviceClause(step.advice)}`,
       };
     case 'AbandonRecovery':
       return { type: 'Warning', reason: 'RecoveryRefused', message: `abandoning the recovery: ${step.why}` };
@@ -219,7 +221,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       return {
         type: 'Normal',
         reason: 'Restoring',
-        message: `cluster ${step.clusterID} is serving the restored data from revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist`,
+        message: `cluster ${step.clusterID} is serving the restored data from revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist${adviceClause(step.advice)}`,
       };
     case 'GiveUpRestore':
       return step.done

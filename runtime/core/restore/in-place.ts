@@ -6,8 +6,11 @@
  * the restored one. Until the restored member responds, the restore can be rolled back, because the old members have
  * lost their Pods but not their volumes.
  */
+
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -36,6 +39,8 @@ const HEADROOM = REVISION_BUMP / 2n;
 /** Permanent failures. All others, such as connection errors to the store, are retried. */
 const PERMANENT_FAILURES: readonly Reason[] = [
   'SnapshotDamaged',
+  'SnapshotHashMissing',
+  'SnapshotFormatUnsupported',
   'SnapshotTooNew',
   'SnapshotMissing',
   'SnapshotNotOpened',
@@ -209,7 +214,12 @@ const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
           `${record.target} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the restored data`,
           'ForeignData',
         )
-      : { do: 'CompleteRestoreInPlace', clusterID: next.clusterId, revision: next.revision };
+      : {
+          do: 'CompleteRestoreInPlace',
+          clusterID: next.clusterId,
+          revision: next.revision,
+          ...omitUndefined({ advice: passwordClientsAdvice(s.quorum) }),
+        };
   }
   const since = record.stoppedAt === undefined ? s.observed.now : Date.parse(record.stoppedAt);
   if (next.do === 'GiveUpRestore' || s.observed.now - since < STARTUP_TIMEOUT_MS) return next;

@@ -44,6 +44,15 @@ const summary = (of: RestoreObserved): string => {
 const message = (of: RestoreObserved): string => restoreStatus(of)?.conditions?.[0]?.message ?? '';
 
 describe('the status of an EtcdRestore', () => {
+  test('tells password clients to log in again as soon as the restored data is served', () => {
+    const restored = { clusterID: 'c2', pastRestores: [past] };
+    for (const readyMembers of [1, 3]) {
+      assert.match(message(observed({ ...restored, readyMembers, authEnabled: true })), /must log in again/);
+      assert.doesNotMatch(message(observed({ ...restored, readyMembers })), /log in/);
+    }
+    assert.doesNotMatch(message(observed({ restoring: restoring(), authEnabled: true })), /log in/);
+  });
+
   test('reports what the restore is waiting for', () => {
     const adding = { id: 'x', kind: 'AddMember', target: 'demo-2', step: 'begun', since: at };
     const cases: [RestoreObserved, string][] = [

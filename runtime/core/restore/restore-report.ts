@@ -7,6 +7,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { adviceClause, passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
@@ -199,7 +200,9 @@ export const restoreStatus = (observed: RestoreObserved): EtcdRestoreStatus | un
       ? undefined
       : { ...before, before: { ...before.before, volumes: [...observed.volumes] } };
   }
-  const { phase, reason, message } = restoreState(observed);
+  const { phase, reason, message: state } = restoreState(observed);
+  const isRestored = phase === 'Joining' || phase === 'Complete';
+  const message = isRestored ? `${state}${adviceClause(passwordClientsAdvice(observed.quorum))}` : state;
   const at = new Date(observed.now).toISOString();
   const status = phase === 'Complete' ? 'True' : 'False';
   const next: EtcdRestoreStatus = {

@@ -11,6 +11,8 @@ const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
   Unavailable: 'StoreUnreachable',
   Refused: 'StoreRefused',
   SnapshotDamaged: 'SnapshotDamaged',
+  SnapshotHashMissing: 'SnapshotHashMissing',
+  SnapshotFormatUnsupported: 'SnapshotFormatUnsupported',
   SnapshotTooNew: 'SnapshotTooNew',
   SnapshotKeyMissing: 'SnapshotKeyMissing',
   SnapshotNotEncrypted: 'SnapshotNotEncrypted',
@@ -33,6 +35,8 @@ export const seedFailure = (message: string | undefined): Reason => {
   // These steps run etcd's binaries with the memory limit from the spec, which the user can raise. The agent's limit is
   // fixed.
   if (/^(unpack|opened|survivor|restore) ended with \d+: OOMKilled: /.test(message)) return 'OutOfMemory';
+  // Go exits with 2 after a panic, which is how etcdutl reacts to a database with damaged pages.
+  if (/^(unpack|restore) ended with 2: /.test(message)) return 'SnapshotNotOpened';
   // Messages from the kubelet and the scheduler about a missing Secret or PersistentVolumeClaim.
   if (/secret "[^"]+" not found|couldn't find key .* in Secret/.test(message)) return 'SecretMissing';
   return /persistentvolumeclaim "[^"]+" not found/.test(message) ? 'StoreMissing' : 'SeedingFailed';

@@ -21,7 +21,12 @@ import { parseSeedReport, type SeedReport, seedPodName } from './seeding.ts';
 const SEED_RETRY_MS = 30_000;
 /** The retry delay for a bad snapshot, where a retry rarely helps and stores charge for every read. */
 const BAD_SNAPSHOT_RETRY_MS = 600_000;
-const BAD_SNAPSHOT_REASONS: readonly Reason[] = ['SnapshotDamaged', 'SnapshotNotEncrypted'];
+const BAD_SNAPSHOT_REASONS: readonly Reason[] = [
+  'SnapshotDamaged',
+  'SnapshotHashMissing',
+  'SnapshotFormatUnsupported',
+  'SnapshotNotEncrypted',
+];
 
 export type Seeded = { readonly slot: Slot; readonly incarnation: string };
 

@@ -191,11 +191,11 @@ const fromSnapshot = (
   on: VolumeMount = DATA,
 ): SeedSteps => {
   const store = storeAccess(source.location, true, of.installation);
-  const { location, opened, sha256 } = source;
+  const { location, opened, loginOptional, sha256 } = source;
   const request = {
     source: location,
     version: of.spec.version,
-    ...omitUndefined({ opened, sha256 }),
+    ...omitUndefined({ opened, loginOptional, sha256 }),
   };
   return {
     steps: [
