@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { type Comparison, compareData } from './compare-data.ts';
-import { type Fetched, Unrestorable } from './fetch-snapshot.ts';
+import type { Fetched } from './fetch-snapshot.ts';
+import { Unrestorable } from './unrestorable.ts';
 
 export type Opened = {
   /**
@@ -112,10 +113,17 @@ export const checkOpenedData = async (promised: Fetched, options: CheckOptions):
   };
 };
 
-export const checkCommand = async (work: string, result: string, options: CheckOptions): Promise<Opened> => {
+/** An etcd that demands a password has opened the data. */
+const isLoginFailure = (error: unknown): boolean =>
+  error instanceof Unrestorable && ['AuthRequiredNotConfigured', 'AuthCredentialsRejected'].includes(error.reason);
+
+export const checkCommand = async (work: string, result: string, options: CheckOptions): Promise<Partial<Opened>> => {
   const path = join(work, result);
   const promised = JSON.parse(await readFile(path, 'utf8')) as Fetched;
-  const opened = await checkOpenedData(promised, options);
+  const opened = await checkOpenedData(promised, options).catch((error: unknown) => {
+    if (promised.loginOptional === true && isLoginFailure(error)) return {};
+    throw error;
+  });
   await writeFile(path, JSON.stringify({ ...promised, ...opened }));
   return opened;
 };

@@ -14,7 +14,7 @@ import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:cr
 import { rechunk } from '../adapters/rechunk.ts';
 import type { SnapshotKey, SnapshotKeys } from './snapshot-keys.ts';
 
-const MAGIC = 'etcd-operator.cozystack.io/sealed/v1\n';
+export const MAGIC = 'etcd-operator.cozystack.io/sealed/v1\n';
 const CIPHER = 'aes-256-gcm';
 const CHUNK_BYTES = 1024 * 1024;
 const TAG_BYTES = 16;

@@ -4,10 +4,12 @@ import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { manifestKey, manifestText, type SnapshotManifest } from '../core/store/manifest.ts';
+import { StoreError } from '../ports/snapshot-store.ts';
 import { encryptStream } from './encryption.ts';
-import { fetchSnapshot } from './fetch-snapshot.ts';
+import { explainUnreadable, fetchSnapshot } from './fetch-snapshot.ts';
 import { parseSnapshotKey, type SnapshotKey, type SnapshotKeys } from './snapshot-keys.ts';
 
 const directory = await mkdtemp(join(tmpdir(), 'fetch-snapshot-'));
@@ -82,6 +84,27 @@ describe('a snapshot fetched for a restore', () => {
   test('needs no manifest if another tool stored it, because it embeds its own digest', async () => {
     const { result } = await fetched(await stored(database(3), 'none'));
     assert.deepEqual([result?.revision, result?.version], ['0', undefined]);
+  });
+
+  test('is decompressed if another tool stored it, and reported with the checksum of the stored file', async () => {
+    const bytes = database(3);
+    const { result, work } = await fetched(await stored(gzipSync(bytes), 'none'));
+    assert.deepEqual([result?.sha256, result?.snapshotBytes], [digest(gzipSync(bytes)), bytes.length]);
+    assert.ok(bytes.equals(await readFile(join(work, 'snapshot.db'))));
+  });
+
+  test('is damaged, not in another format, if the operator stored it', async () => {
+    const page = Buffer.from('<html>');
+    assert.match((await fetched(await stored(page, 'none'))).error ?? '', /SnapshotFormatUnsupported/);
+    assert.match((await fetched(await stored(page))).error ?? '', /SnapshotDamaged/);
+  });
+
+  test('gets advice about file permissions only if it is on a volume', () => {
+    const denied = new StoreError('AccessDenied', 'read a.db', 'EACCES');
+    const onVolume = String(explainUnreadable(denied, { kind: 'pvc', claimName: 'old', subPath: 'a.db' }));
+    assert.match(onVolume, /AccessDenied: user \d+, .* read pvc:\/\/old\/a\.db.*chmod a\+r/);
+    assert.doesNotMatch(onVolume, /s3:|writable/);
+    assert.equal(explainUnreadable(denied, { kind: 's3', endpoint: 'https://s3', bucket: 'b' }), denied);
   });
 
   test('leaves no restorable file if it differs from its manifest', async () => {

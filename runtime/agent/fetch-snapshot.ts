@@ -11,14 +11,16 @@ import {
   manifestKey,
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
-import { storeOf } from '../core/store/stores.ts';
+import { locationName, storeOf } from '../core/store/stores.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { withDigest } from './digest-stream.ts';
 import { decryptStream, KeyMissing, NotSealed, SealBroken } from './encryption.ts';
+import { toSnapshotStream } from './foreign-snapshot.ts';
 import { openStore } from './open-store.ts';
 import { saveDatabase } from './save-snapshot.ts';
 import { KeyUnusable, loadKeysFor, type SnapshotKeys } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
+import { type Cause, Unrestorable } from './unrestorable.ts';
 import { DatabaseDamaged } from './verified-database.ts';
 
 export type FetchRequest = {
@@ -32,34 +34,9 @@ export type FetchRequest = {
   readonly sha256?: string;
   /** Whether etcd first opens the unmodified data, which needs space for a third copy. */
   readonly opened?: boolean;
+  /** Whether opened data is accepted even if none of the known root passwords is valid for it. */
+  readonly loginOptional?: boolean;
 };
-
-type Cause =
-  | 'SnapshotDamaged'
-  | 'SnapshotTooNew'
-  | 'SnapshotNotOpened'
-  | 'SnapshotKeyMissing'
-  | 'SnapshotNotEncrypted'
-  | 'SnapshotKeyUnusable'
-  | 'VolumeTooSmall'
-  | 'NotFound'
-  | 'AuthRequiredNotConfigured'
-  | 'AuthCredentialsRejected';
-
-/** The snapshot must not be restored. The message starts with a one-word reason that the controller parses. */
-export class Unrestorable extends Error {
-  override readonly name = 'Unrestorable';
-
-  readonly reason: Cause;
-  /** The message without the reason. */
-  readonly detail: string;
-
-  constructor(reason: Cause, detail: string) {
-    super(`${reason}: ${detail}`);
-    this.reason = reason;
-    this.detail = detail;
-  }
-}
 
 export type Fetched = {
   /** Decimal; 0 if there is no manifest. */
@@ -68,10 +45,12 @@ export type Fetched = {
   readonly clusterID: string | undefined;
   readonly takenAt: string | undefined;
   readonly sha256: string;
+  /** The size after decompression, which the controller compares with the quota. */
   readonly snapshotBytes: number;
   readonly hashKv?: SnapshotManifest['hashKv'];
   /** The key count from the manifest. The count that etcd finds is reported as `keys`. */
   readonly promisedKeys?: string;
+  readonly loginOptional?: true;
 };
 
 const readManifestIfPresent = async (store: SnapshotStore, key: string): Promise<SnapshotManifest | undefined> => {
@@ -127,6 +106,7 @@ export const fetchSnapshot = async (
   await mkdir(work, { recursive: true, mode: 0o700 });
   await rm(join(work, 'restored'), { recursive: true, force: true });
   await rm(join(work, 'opened'), { recursive: true, force: true });
+  await rm(join(work, 'snapshot.db'), { force: true });
   const stored = await store.find(key);
   if (stored === undefined) throw await explainNotFound(store, key);
   const manifest = await readManifestIfPresent(store, key);
@@ -152,7 +132,8 @@ export const fetchSnapshot = async (
     );
   }
   const { bavail, bsize } = await statfs(work);
-  const needed = (order.opened === true ? 3 : 2) * Number(stored.sizeBytes);
+  const copies = order.opened === true ? 3 : 2;
+  const needed = copies * Number(stored.sizeBytes);
   if (bavail * bsize < needed) {
     throw new Unrestorable(
       'VolumeTooSmall',
@@ -166,6 +147,16 @@ export const fetchSnapshot = async (
   ] as const;
   const object = withDigest(store.read(key));
   const plain = keys === undefined ? object.bytes : decryptStream(object.bytes, { keys, name: fileNameOf(key) });
+  // If the operator stored the file, any other content is damage, not another format.
+  const isForeign = manifest === undefined && order.sha256 === undefined && keys === undefined;
+  const snapshot = isForeign
+    ? toSnapshotStream(plain, {
+        uri: store.uri(key),
+        sizeBytes: stored.sizeBytes,
+        skipHashCheck: order.source.skipHashCheck === true,
+        maxBytes: Math.floor((bavail * bsize) / copies),
+      })
+    : plain;
   const classifyError = (error: unknown): Cause | undefined => {
     if (error instanceof DatabaseDamaged || error instanceof SealBroken) return 'SnapshotDamaged';
     if (error instanceof KeyMissing) return 'SnapshotKeyMissing';
@@ -173,7 +164,7 @@ export const fetchSnapshot = async (
     // If the manifest records encryption, a plaintext object must have replaced the original.
     return manifest?.encryption === undefined ? 'SnapshotNotEncrypted' : 'SnapshotDamaged';
   };
-  const saved = await saveDatabase(plain, join(work, 'snapshot.db'), () => {
+  const saved = await saveDatabase(snapshot, join(work, 'snapshot.db'), () => {
     const { sha256 } = object.summary();
     for (const [where, expected] of expectedDigests) {
       if (expected === undefined || expected === sha256) continue;
@@ -198,19 +189,33 @@ export const fetchSnapshot = async (
     takenAt: manifest?.takenAt,
     ...(manifest?.hashKv === undefined ? {} : { hashKv: manifest.hashKv }),
     ...(manifest?.keys === undefined ? {} : { promisedKeys: manifest.keys }),
+    ...(order.loginOptional === true ? { loginOptional: true } : {}),
     ...saved,
+    // The user can compare this with the file that they stored, unlike the checksum of the converted file.
+    ...(isForeign ? { sha256: object.summary().sha256 } : {}),
   };
 };
 
-export const fetchCommand = async (work: string, result: string): Promise<Fetched> => {
+/** The store's own advice is about writing and about S3, whereas a restore from a volume only has to read a file. */
+export const explainUnreadable = (error: unknown, source: StoreLocation): unknown =>
+  error instanceof StoreError && error.reason === 'AccessDenied' && source.kind === 'pvc'
+    ? new Unrestorable(
+        'AccessDenied',
+        `user ${process.getuid?.()}, as which this Pod runs, has no permission to read ${locationName(source)}. etcd and etcdctl create files that only their owner can read: change the owner, or run chmod a+r on the file and chmod a+x on its directories`,
+      )
+    : error;
+
+export const fetchCommand = async (work: string, result: string, volume: string): Promise<Fetched> => {
   const order = JSON.parse(process.env[RESTORE_REQUEST_ENV] ?? 'null') as FetchRequest | null;
   if (order === null)
     throw new Error(`${RESTORE_REQUEST_ENV} is not set: this command runs only in a Pod that seeds a volume`);
-  const store = await openStore(order.source);
+  const store = await openStore(order.source, volume);
   try {
     const fetched = await fetchSnapshot(order, store, work);
     await writeFile(join(work, result), JSON.stringify(fetched));
     return fetched;
+  } catch (error) {
+    throw explainUnreadable(error, order.source);
   } finally {
     store.close();
   }

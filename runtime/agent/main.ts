@@ -98,11 +98,12 @@ program
   .command('fetch')
   .description('download the snapshot specified in the environment to the new volume, and verify it')
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
-  .action(async ({ work }: { work: string }) => {
+  .option('--volume <directory>', 'mount path of the volume, if the snapshot is stored on one', STORE_MOUNT)
+  .action(async ({ work, volume }: { work: string; volume: string }) => {
     // The data has already been fetched and used. Fetching it again would fail needlessly if the store is now
     // unreachable.
     if (await wasPlaced(work)) printJson({ fetched: 'before' });
-    else printJson({ fetched: await fetchCommand(work, RESULT) });
+    else printJson({ fetched: await fetchCommand(work, RESULT, volume) });
   });
 
 program

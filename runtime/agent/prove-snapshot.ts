@@ -16,10 +16,11 @@ import { storeOf } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { compareData } from './compare-data.ts';
-import { fetchSnapshot, Unrestorable } from './fetch-snapshot.ts';
+import { fetchSnapshot } from './fetch-snapshot.ts';
 import { measureSpace } from './measure-space.ts';
 import { openStore } from './open-store.ts';
 import { readManifest } from './take-snapshot.ts';
+import { Unrestorable } from './unrestorable.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 const MANIFEST = 'manifest.json';

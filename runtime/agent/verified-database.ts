@@ -8,7 +8,7 @@ const DIGEST_BYTES = 32;
 /**
  * A database file is a multiple of 512 bytes long, so a stream with the digest is always 32 bytes over such a multiple.
  */
-const PAGE_BYTES = 512;
+export const PAGE_BYTES = 512;
 
 export class DatabaseDamaged extends Error {
   override readonly name = 'DatabaseDamaged';

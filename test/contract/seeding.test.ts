@@ -3,26 +3,21 @@
  * survivor's data, a new cluster ID, and a higher revision than any client has seen.
  */
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
-import type { Container } from 'kubernetes-types/core/v1.js';
 import { CONTAINER, DATA_MOUNT, incarnationName } from '../../api/names.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { AGENT_COMMAND, parseSeedReport, REVISION_BUMP, seedPod } from '../../runtime/core/restore/seeding.ts';
+import { REVISION_BUMP, seedPod } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
-import { EtcdWorkbench, etcdBinary } from './etcd-process.ts';
+import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig } from './etcd-real.ts';
-
-const root = join(import.meta.dirname, '../..');
+import { runSeedPod } from './seed-pod.ts';
 
 /** The path, modification time and SHA-256 of each file under a directory. */
 const inventory = async (directory: string): Promise<string[]> => {
@@ -42,7 +37,7 @@ for (const version of memberEtcdVersions) {
   test(`etcd ${version}: a new member gets all data from the only survivor of three`, async () => {
     await using bench = await EtcdWorkbench.open();
     const clients = createEtcdClients();
-    const ports = await freePorts(14);
+    const ports = await freePorts(12);
     const place = (name: string, at: number) => ({
       name,
       peerURL: `http://127.0.0.1:${ports[at]}`,
@@ -74,7 +69,6 @@ for (const version of memberEtcdVersions) {
     await running[2]?.stop();
     const untouched = await inventory(bench.path('old', survivor));
 
-    // Run the Pod's containers as the kubelet would, with local directories as mounts and loopback as the network.
     const member = incarnationName('demo-2', 'ddddd');
     const mount = bench.path('new');
     await mkdir(mount);
@@ -96,47 +90,17 @@ for (const version of memberEtcdVersions) {
         template: { metadata: {}, spec: { containers: [{ name: CONTAINER, image: 'etcd' }] } },
       },
     });
-    const binaryDirectory = dirname(await etcdBinary(version));
-    const localize = (text: string): string =>
-      text
-        .replace(`${DATA_MOUNT}/`, `${mount}/`)
-        .replace('/source/', `${bench.path('old')}/`)
-        .replace('127.0.0.1:2379', `127.0.0.1:${ports[9]}`)
-        .replaceAll('127.0.0.1:2380', `127.0.0.1:${ports[10]}`);
-    const command = ({ command: args = [] }: Container): [string, string[]] => {
-      const [binary = '', ...rest] = args.map(localize);
-      return binary === AGENT_COMMAND[0]
-        ? [process.execPath, [join(root, 'runtime/agent/main.ts'), ...rest.slice(AGENT_COMMAND.length - 1)]]
-        : [join(binaryDirectory, binary.replace('/usr/local/bin/', '')), rest];
-    };
-    const message = bench.path('termination-log');
-    const sidecars: ChildProcess[] = [];
-    try {
-      for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
-        const [binary, args] = command(container);
-        if (container.restartPolicy === 'Always') {
-          const child = spawn(binary, args, { stdio: 'ignore', env: {} });
-          await once(child, 'spawn');
-          sidecars.push(child);
-        } else {
-          const extraArgs = container.name === 'report' ? ['--message', message] : [];
-          await promisify(execFile)(binary, [...args, ...extraArgs], { env: { PATH: process.env.PATH } });
-        }
-      }
-    } finally {
-      for (const child of sidecars) child.kill('SIGTERM');
-      await Promise.all(sidecars.map((child) => child.exitCode ?? once(child, 'close')));
-    }
+    const mounts = { [DATA_MOUNT]: mount, '/source': bench.path('old') };
+    const report = await runSeedPod(pod, { bench, version, mounts });
 
     assert.deepEqual(await inventory(bench.path('old', survivor)), untouched, "the survivor's volume is unchanged");
-    const report = parseSeedReport(await readFile(message, 'utf8'));
     assert.ok(report, 'the agent writes a report');
     assert.equal(report.revision, last);
     const snapshot = await readFile(join(mount, 'recovery/snapshot.db'));
     assert.equal(createHash('sha256').update(snapshot).digest('hex'), report.sha256);
     assert.deepEqual(await readdir(join(mount, 'recovery')), ['saved.json', 'snapshot.db'], 'the copy is deleted');
 
-    const fresh = { ...place(member, 11), name: member };
+    const fresh = { ...place(member, 9), name: member };
     const locked = {
       initialCluster: [{ name: member, peerURL: fresh.peerURL }],
       state: 'existing',
