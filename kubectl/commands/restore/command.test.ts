@@ -9,10 +9,10 @@ import { restore } from './command.ts';
 
 const json = (value: object) => JSON.parse(JSON.stringify(value));
 
-const openCluster = (status: object = {}): FakeApi => {
+const openCluster = (status: object = {}, spec: object = {}): FakeApi => {
   const api = createFakeApi();
   const metadata = { name: 'demo', namespace: NAMESPACE };
-  api.store.put(resources.etcdclusters, { metadata, spec: { version: '3.6.16' } });
+  api.store.put(resources.etcdclusters, { metadata, spec: { version: '3.6.16', ...spec } });
   api.store.put(resources.etcdquorums, {
     metadata,
     spec: {},
@@ -78,6 +78,57 @@ describe('kubectl etcd restore', () => {
       clusterID: 'c1',
       acceptDataLoss: true,
     });
+  });
+
+  it('tells password clients to log in again, before and after the restore of a cluster with authentication', async () => {
+    const mentions = async (status: object): Promise<number | undefined> => {
+      const api = openCluster(status);
+      snapshot(api, 'nightly');
+      const whileWaiting = [phase(api, { phase: 'Complete' })];
+      const { output } = await runAs(api, restore, { ...demo, options: { yes: true } }, { whileWaiting });
+      return output.match(/must\s+log\s+in\s+again/g)?.length;
+    };
+    assert.deepEqual([await mentions({ authEnabled: true }), await mentions({})], [2, undefined]);
+  });
+
+  it('restores a file on a volume, and accepts one without a hash only on request', async () => {
+    for (const request of [{}, { skipHashCheck: true }]) {
+      const api = openCluster();
+      const args = { name: 'demo', rest: ['pvc://old/member/snap/db'], options: { yes: true, ...request } };
+      const { output } = await runAs(api, restore, args);
+      assert.match(output, /Lost +everything that is not in this file/);
+      assert.equal(/last\s+writes/.test(output), 'skipHashCheck' in request);
+      // The same command resumes waiting.
+      const { code } = await runAs(api, restore, args, { whileWaiting: [phase(api, { phase: 'Complete' })] });
+      assert.equal(code, 0);
+      assert.deepEqual(
+        restores(api).map(({ spec }) => spec.source),
+        [{ pvc: { claimName: 'old', subPath: 'member/snap/db' }, ...request }],
+      );
+    }
+  });
+
+  it("restores a file in S3 with the endpoint and credentials of the cluster's backups", async () => {
+    const access = { endpoint: 'https://s3.example.org', credentialsSecretRef: { name: 's3' } };
+    const s3 = { ...access, bucket: 'etcd', key: 'prefix', serverSideEncryption: { mode: 'AES256' } };
+    const api = openCluster({}, { backup: { destination: { s3 } } });
+    await runAs(api, restore, { name: 'demo', rest: ['s3://old/a/b.db.gz'], options: { yes: true } });
+    assert.deepEqual(restores(api)[0]?.spec.source, { s3: { ...access, bucket: 'old', key: 'a/b.db.gz' } });
+  });
+
+  it('refuses a file that it cannot locate, and --skip-hash-check for an EtcdSnapshot', async () => {
+    const api = openCluster();
+    snapshot(api, 'nightly');
+    for (const [argument, refusal] of [
+      ['./local.db', /Copy a local\s+file/],
+      ['s3://old/b.db', /no\s+spec\.backup\.destination\.s3/],
+      ['nightly', /applies only to a file/],
+    ] as const) {
+      const args = { name: 'demo', rest: [argument], options: { yes: true, skipHashCheck: true } };
+      const { code, output } = await runAs(api, restore, args);
+      assert.match(output, refusal);
+      assert.deepEqual([code, restores(api)], [2, []]);
+    }
   });
 
   it('writes nothing without a terminal or after a wrong reply', async () => {

@@ -38,13 +38,22 @@ export const restore: Command = {
   argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   second: {
     name: '[snapshot]',
-    description: 'Name of the EtcdSnapshot (omit to list the snapshots and what each would lose)',
+    description: 'Name of the EtcdSnapshot, or URI of a file (omit to list the snapshots and what each would lose)',
     names: 'snapshots',
   },
-  options: [{ flags: '--yes', description: 'Accept the data loss without prompting' }],
-  helpFooter: TASK_CODES_TEXT,
+  options: [
+    { flags: '--yes', description: 'Accept the data loss without prompting' },
+    {
+      flags: '--skip-hash-check',
+      description: "Accept a file without a hash, such as a copy of a member's member/snap/db",
+    },
+  ],
+  helpFooter: `
+A file is pvc://CLAIM/PATH or s3://BUCKET/KEY, and may be compressed with gzip.
+For S3, the endpoint and credentials are those of spec.backup.destination.
+${TASK_CODES_TEXT}`,
   run: task<ClusterRestore>({
-    prepare: async (ctx, { name = '', rest }) => {
+    prepare: async (ctx, { name = '', rest, options }) => {
       const connection = await ctx.connect();
       const { kube, namespace, kubectl } = connection;
       const reader = createReader(connection, ctx);
@@ -62,6 +71,7 @@ export const restore: Command = {
         snapshots,
         {
           snapshot: rest[0],
+          skipHashCheck: options.skipHashCheck === true,
           restores,
           revision,
           restoreName: timestampedName(name, ctx.now()),
@@ -83,7 +93,7 @@ export const restore: Command = {
         poll: async () => {
           const ref = { resource: kind, namespace, name: manifest?.metadata.name ?? '' };
           const found = await kube.get(ref, reader);
-          if (found !== undefined) return followRestore({ name, namespace, now: ctx.now() }, found, kubectl);
+          if (found !== undefined) return followRestore({ ...observed, now: ctx.now() }, found, kubectl);
           throw new CommandError(
             `EtcdRestore ${ref.name} was deleted. If that happened before the members joined, ${name} is back on its original data.`,
           );

@@ -7,12 +7,14 @@ import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { since } from '../../util/terminal.ts';
+import { describeSource, isFileURI, parseFileURI, type Source } from './file-source.ts';
 
 export type Choice = {
   readonly snapshot: string;
@@ -90,7 +92,12 @@ const PHASES: Readonly<Record<string, string>> = {
 };
 const PROGRESS_REASONS = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
-type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now'>;
+type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now' | 'quorum'>;
+
+const clientAdvice = ({ quorum }: ClusterRef): string[] => {
+  const advice = passwordClientsAdvice(ifKnown(quorum));
+  return advice === undefined ? [] : [`After the restore, ${advice}.`];
+};
 
 const buildReport = (
   { name, namespace, now }: ClusterRef,
@@ -118,7 +125,11 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
   const command = kubectl(`delete etcdrestore ${metadata.name}`);
   const rest = { manifest: restore, phase };
   if (phase === 'Complete') {
-    const says = `${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}. The replaced data is still on its volumes.`;
+    const says = [
+      `${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}.`,
+      ...clientAdvice(cluster),
+      'The replaced data is still on its volumes.',
+    ].join(' ');
     const purpose = 'once you are sure that you no longer need it, delete it';
     return { ...buildReport(cluster, 'Done', says, { purpose, command }), ...rest };
   }
@@ -139,14 +150,14 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
 
 const buildRestore = (
   { name: cluster, namespace }: ClusterRef,
-  snapshot: string,
+  source: Source,
   clusterID: string,
   name: string,
 ): EtcdRestore => ({
   apiVersion: API_VERSION,
   kind: 'EtcdRestore',
   metadata: { name, namespace },
-  spec: { clusterRef: { name: cluster }, source: { snapshotRef: { name: snapshot } }, clusterID, acceptDataLoss: true },
+  spec: { clusterRef: { name: cluster }, source, clusterID, acceptDataLoss: true },
 });
 
 /** Why the cluster cannot be restored now. In these cases the operator would also reject the restore or wait. */
@@ -173,7 +184,7 @@ const findSnapshotBlocker = (snapshot: EtcdSnapshot): Refusal | undefined => {
 const repeatWarning = (restores: readonly EtcdRestore[], snapshot: string, { name, now }: ClusterRef): string[] => {
   const last = restores
     .filter(isForCluster(name))
-    .filter(({ spec, status }) => spec.source.snapshotRef?.name === snapshot && status?.phase === 'Complete')
+    .filter(({ spec, status }) => describeSource(spec.source) === snapshot && status?.phase === 'Complete')
     .map(({ status }) => status?.completionTime ?? '')
     .toSorted()
     .at(-1);
@@ -184,9 +195,13 @@ const repeatWarning = (restores: readonly EtcdRestore[], snapshot: string, { nam
       ];
 };
 
+const WITHOUT_HASH =
+  "A copy of member/snap/db may lack the member's last writes, and without a hash, damage to it can go undetected.";
+
 type RestoreRequest = {
-  /** The name of the snapshot, or undefined to list the snapshots. */
+  /** The name of an EtcdSnapshot or the URI of a file, or undefined to list the snapshots. */
   readonly snapshot: string | undefined;
+  readonly skipHashCheck: boolean;
   readonly restores: readonly EtcdRestore[];
   /** The cluster's current revision, if a member could be queried. */
   readonly revision: string | undefined;
@@ -201,15 +216,15 @@ type RestoreRequest = {
 export const planRestore = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
-  { snapshot: wanted, restores, revision, restoreName, keptBy }: RestoreRequest,
+  { snapshot: wanted, skipHashCheck, restores, revision, restoreName, keptBy }: RestoreRequest,
   kubectl: Kubectl,
 ): ClusterRestore => {
   const { name, now } = observed;
   const open = findActiveRestore(restores, name);
   if (open !== undefined) {
-    const { snapshotRef } = open.spec.source;
-    if (wanted === undefined || snapshotRef?.name === wanted) return followRestore(observed, open, kubectl);
-    const other = `${name} is already being restored, from ${snapshotRef?.name ?? 'a store'}.`;
+    const from = describeSource(open.spec.source);
+    if (wanted === undefined || from === wanted) return followRestore(observed, open, kubectl);
+    const other = `${name} is already being restored, from ${from ?? 'a store'}.`;
     return buildReport(observed, 'Refused', other, {
       purpose: 'watch its progress',
       command: kubectl(`etcd restore ${name}`),
@@ -238,6 +253,35 @@ export const planRestore = (
           ];
     return { ...buildReport(observed, 'Refused', ...says), ...omitUndefined({ revision }), choices };
   }
+  const ready = (choice: Choice, source: Source): ClusterRestore => ({
+    ...buildReport(observed, 'Ready', `${name} would lose ${choice.loses}.`),
+    ...omitUndefined({ revision }),
+    choices: [choice],
+    remarks: [
+      ...repeatWarning(restores, wanted, observed),
+      ...(skipHashCheck ? [WITHOUT_HASH] : []),
+      ...clientAdvice(observed),
+      ...(keptBy === undefined
+        ? []
+        : [
+            `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
+          ]),
+    ],
+    manifest: buildRestore(observed, source, clusterID, restoreName),
+  });
+  if (isFileURI(wanted)) {
+    const file = parseFileURI(wanted, ifKnown(observed.etcdCluster)?.spec.backup);
+    if ('refusal' in file) return buildReport(observed, 'Refused', ...file.refusal);
+    const choice = { snapshot: wanted, loses: 'everything that is not in this file (amount unknown)' };
+    return ready(choice, { ...file.source, ...(skipHashCheck ? { skipHashCheck } : {}) });
+  }
+  if (skipHashCheck) {
+    return buildReport(
+      observed,
+      'Refused',
+      '--skip-hash-check applies only to a file, because every EtcdSnapshot has a hash.',
+    );
+  }
   const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
   if (chosen === undefined) {
     const see = { purpose: 'list the available snapshots', command: kubectl(`etcd restore ${name}`) };
@@ -245,19 +289,5 @@ export const planRestore = (
   }
   const snapshotBlocker = findSnapshotBlocker(chosen);
   if (snapshotBlocker !== undefined) return buildReport(observed, 'Refused', ...snapshotBlocker);
-  const choice = toChoice(chosen);
-  return {
-    ...buildReport(observed, 'Ready', `${name} would lose ${choice.loses}.`),
-    ...omitUndefined({ revision }),
-    choices: [choice],
-    remarks: [
-      ...repeatWarning(restores, wanted, observed),
-      ...(keptBy === undefined
-        ? []
-        : [
-            `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
-          ]),
-    ],
-    manifest: buildRestore(observed, wanted, clusterID, restoreName),
-  };
+  return ready(toChoice(chosen), { snapshotRef: { name: wanted } });
 };
