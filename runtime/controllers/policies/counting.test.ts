@@ -26,9 +26,12 @@ describe("the count of each policy's clusters", () => {
     const logged: string[] = [];
     const logAt = (level: string) => (_: object, message: string) => void logged.push(`${level}: ${message}`);
     const metrics = createMetrics();
-    const policy = (name: string): void => {
-      const creationTimestamp = new Date(clock.now() - 60 * MINUTE).toISOString();
-      fake.state.put(etcdpolicies, { metadata: { name, creationTimestamp }, spec: { mode: 'Audit' } });
+    const policy = (name: string, ageMs = 60 * MINUTE): void => {
+      const creationTimestamp = new Date(clock.now() - ageMs).toISOString();
+      fake.state.put(etcdpolicies, {
+        metadata: { name, creationTimestamp },
+        spec: { mode: 'Audit', order: 0, existing: 'Keep' },
+      });
     };
     policy('gold');
     const counting = runPolicyCounter(
@@ -39,6 +42,15 @@ describe("the count of each policy's clusters", () => {
       ended.abort();
       await counting;
     });
+    /** Advances the clock from one timer to the next, so that each poll finishes. */
+    const pass = async (ms: number): Promise<void> => {
+      const end = clock.now() + ms;
+      while (clock.now() < end) {
+        await clock.armed(1);
+        await clock.advance(Math.min(clock.nextIn() ?? 0, end - clock.now()));
+      }
+      await clock.armed(1);
+    };
     return {
       fake,
       clock,
@@ -54,14 +66,8 @@ describe("the count of each policy's clusters", () => {
           status: { policy, conditions },
         });
       },
-      /** Runs the next round, and returns the delay before it started. */
-      round: async (): Promise<number> => {
-        await clock.armed(1);
-        const waited = clock.nextIn() ?? 0;
-        await clock.advance(waited);
-        await clock.armed(1);
-        return waited;
-      },
+      pass,
+      round: (): Promise<void> => pass(5 * MINUTE),
       status: (name = 'gold') => fake.state.get(etcdpolicies, { name })?.status,
       told: async (): Promise<string[]> =>
         (await metrics.registry.metrics())
@@ -71,10 +77,12 @@ describe("the count of each policy's clusters", () => {
   };
 
   test('is published in the status and metrics a minute after becoming leader, and then every five minutes', async () => {
-    const { fake, cluster, round, status, told: metricLines } = await setup();
+    const { fake, cluster, pass, status, told: metricLines } = await setup();
     cluster('a', { matched: ['gold'], violations: { gold: 'spec.tls missing' } });
     cluster('b', { matched: ['gold'], waiting: { gold: 'resources' } });
-    assert.equal(await round(), MINUTE);
+    await pass(MINUTE - 1);
+    assert.equal(status(), undefined);
+    await pass(1);
     assert.deepEqual(status(), { matched: 2, violating: 1, waiting: 1 });
     assert.deepEqual(await metricLines(), [
       'etcd_operator_policy_clusters{policy="gold",state="matched"} 2',
@@ -83,8 +91,23 @@ describe("the count of each policy's clusters", () => {
     ]);
     assert.equal(fake.writes()[0]?.query.get('fieldManager'), 'etcd-operator-runtime');
     cluster('a', { matched: ['gold'] });
-    assert.equal(await round(), 5 * MINUTE);
+    await pass(5 * MINUTE - 1);
+    assert.equal(status()?.violating, 1);
+    await pass(1);
     assert.deepEqual(status(), { matched: 2, violating: 0, waiting: 1 });
+  });
+
+  test('follows a new or edited policy within 75 seconds', async () => {
+    const { fake, cluster, policy, pass, status } = await setup();
+    await pass(MINUTE);
+    policy('silver', 0);
+    cluster('a', { matched: ['gold', 'silver'] });
+    await pass(75_000);
+    assert.deepEqual(status('silver'), { matched: 1, violating: 0, waiting: 0 });
+    await fake.kube.mergePatch({ resource: etcdpolicies, name: 'silver' }, { spec: { limits: { replicas: [5] } } });
+    cluster('a', { matched: ['gold', 'silver'], violations: { silver: 'spec.replicas 3' } });
+    await pass(75_000);
+    assert.equal(status('silver')?.violating, 1);
   });
 
   test('is written only when it has changed, because each write reconciles every EtcdCluster', async () => {

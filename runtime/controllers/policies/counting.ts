@@ -2,11 +2,11 @@
  * Publishes how many EtcdClusters each EtcdPolicy affects, in the policy's status and as metrics.
  *
  * Every write to an EtcdPolicy, including its status, makes Crossplane reconcile every EtcdCluster. The controller
- * therefore counts periodically and writes only counts that have changed.
+ * therefore counts only periodically and after a policy has changed, and writes only counts that differ.
  */
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
-import { countClusters, type PolicyCounts } from '../../core/policies/counts.ts';
+import { countClusters, EVALUATION_GRACE_MS, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { FIELD_MANAGER, type Log } from '../context.ts';
@@ -20,8 +20,8 @@ export type CountingContext = {
 };
 
 const ROUND_MS = 300_000;
-/** Lets a new leader reconcile the clusters first. */
-const FIRST_ROUND_MS = 60_000;
+/** Policies are few, so listing them is cheap. Listing the EtcdClusters is not. */
+const POLL_MS = 15_000;
 
 /** Parsing a page of 500 EtcdClusters would briefly block all reconciles. */
 const PAGES = { limit: 100, deadlineMs: 30_000 } as const;
@@ -45,8 +45,11 @@ const writeCounts = async (
   }
 };
 
-const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: AbortSignal): Promise<void> => {
-  const { items: policies } = await kube.list(resources.etcdpolicies, { ...PAGES, signal });
+const countOnce = async (
+  { kube, clock, metrics }: CountingContext,
+  policies: readonly Stored<EtcdPolicy>[],
+  signal: AbortSignal,
+): Promise<void> => {
   const clusters = policies.length === 0 ? [] : (await kube.list(resources.etcdclusters, { ...PAGES, signal })).items;
   const counted = policies.flatMap((policy) => {
     const counts = countClusters(policy, clusters, clock.now());
@@ -62,16 +65,30 @@ const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: Abor
   for (const { policy, counts } of counted) await writeCounts(kube, policy, counts, signal);
 };
 
-/** Counts periodically until the signal is aborted, and never rejects. Must run only on the leader. */
+/** Changes when a policy is created, edited or deleted, but not when its status is written. */
+const specVersions = (policies: readonly Stored<EtcdPolicy>[]): string =>
+  policies.map(({ metadata }) => `${metadata.uid}/${metadata.generation}`).join();
+
+/** Counts until the signal is aborted, and never rejects. Must run only on the leader. */
 export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
-  const { clock, log } = ctx;
+  const { kube, clock, log } = ctx;
   let failed = false;
-  await sleep(clock, FIRST_ROUND_MS, signal);
+  let versions: string | undefined;
+  // The delay lets a new leader reconcile the clusters first.
+  let roundAt = clock.now() + EVALUATION_GRACE_MS;
+  let recountAt = Number.POSITIVE_INFINITY;
   while (!signal.aborted) {
     try {
-      await countOnce(ctx, signal);
-      if (failed) log.info({}, 'resumed counting the EtcdClusters of each EtcdPolicy');
-      failed = false;
+      const { items: policies } = await kube.list(resources.etcdpolicies, { ...PAGES, signal });
+      if (specVersions(policies) !== versions) recountAt = clock.now() + EVALUATION_GRACE_MS;
+      versions = specVersions(policies);
+      if (clock.now() >= Math.min(roundAt, recountAt)) {
+        roundAt = clock.now() + ROUND_MS;
+        if (clock.now() >= recountAt) recountAt = Number.POSITIVE_INFINITY;
+        await countOnce(ctx, policies, signal);
+        if (failed) log.info({}, 'resumed counting the EtcdClusters of each EtcdPolicy');
+        failed = false;
+      }
     } catch (error) {
       const { reason, message } = KubeError.from(error, 'count the EtcdClusters of each EtcdPolicy');
       if (!failed && !signal.aborted) {
@@ -81,7 +98,8 @@ export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal
         );
       }
       failed = true;
+      await sleep(clock, ROUND_MS - POLL_MS, signal);
     }
-    await sleep(clock, ROUND_MS, signal);
+    await sleep(clock, POLL_MS, signal);
   }
 };

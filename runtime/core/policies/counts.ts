@@ -6,7 +6,7 @@ import type { Instant } from '../cluster/fact.ts';
 export type PolicyCounts = Required<EtcdPolicyStatus>;
 
 /** Time allowed for Crossplane to evaluate the existing clusters against a new policy. */
-const EVALUATION_GRACE_MS = 60_000;
+export const EVALUATION_GRACE_MS = 60_000;
 
 /** Whether the functions could read the policies when they last ran for this cluster. */
 const isEvaluated = ({ status }: Pick<EtcdCluster, 'status'>): boolean =>
