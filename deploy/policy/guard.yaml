@@ -34,6 +34,16 @@ spec:
         request.resource.resource == 'etcdclusters' ||
         (oldObject != null && dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({}))
       message: only Crossplane writes this spec; change the EtcdCluster, from which this object is composed
+    # The finalizer and the owner tell the controller whether to replace a deleted member or to retain its volume. The
+    # garbage collector, administrators and backup tools can delete Pods, so they can still change both.
+    - expression: >-
+        request.resource.resource == 'etcdclusters' || oldObject == null ||
+        (dyn(object.metadata).?finalizers.orValue([]) == dyn(oldObject.metadata).?finalizers.orValue([]) &&
+        dyn(object.metadata).?ownerReferences.orValue([]) == dyn(oldObject.metadata).?ownerReferences.orValue([])) ||
+        authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
+      message: >-
+        the finalizers and owners of this object control what happens to Pods and volumes, so you need permission to
+        delete Pods in this namespace to change them
     # Policies are enforced by steps of the latest revision, so another Composition or an older revision would bypass
     # them.
     - expression: >-

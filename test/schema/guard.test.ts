@@ -72,6 +72,14 @@ test('a user can annotate an EtcdMember but cannot write its spec, which would l
   assertAllowed(await patch(`etcdmembers/${name}`, { metadata: { annotations: { a: 'b' } } }));
 });
 
+/** This server authorizes everyone, so test/e2e/tenants/isolation.test.ts covers the rejection. */
+test('a user who can delete Pods, like the garbage collector, can remove finalizers and owners', async () => {
+  const name = assertAllowed(await create('etcdmembers', member(), CROSSPLANE));
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'EtcdCluster', name: 'demo', uid: 'u' }];
+  assertAllowed(await patch(`etcdmembers/${name}`, { metadata: { finalizers: ['a.b/c'], ownerReferences } }, RUNTIME));
+  assertAllowed(await patch(`etcdmembers/${name}`, { metadata: { finalizers: null, ownerReferences: null } }));
+});
+
 test('a user cannot write an EtcdQuorum or an EtcdCertificateSet', async () => {
   const quorum = object('EtcdQuorum', { replicas: 1, version: '3.6.16', medium: '' });
   assertRejected(await create('etcdquorums', quorum), /only Crossplane writes this spec/);

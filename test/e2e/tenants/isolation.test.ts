@@ -41,6 +41,14 @@ test(
         ['patch', 'etcdmember', 'demo-0', '--type=merge', '-p', JSON.stringify({ spec: { template: privileged } })],
         /only Crossplane writes this spec/,
       ],
+      ...['finalizers', 'ownerReferences'].map(
+        (field) =>
+          [
+            `remove the ${field} of an EtcdMember`,
+            ['patch', 'etcdmember', 'demo-0', '--type=merge', '-p', JSON.stringify({ metadata: { [field]: null } })],
+            /the finalizers and owners of this object/,
+          ] as const,
+      ),
       [
         'create an EtcdMember',
         ['create', '-f', '-'],
