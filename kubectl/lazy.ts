@@ -7,4 +7,5 @@ export { downloadPod, SEND_EXEC } from '../runtime/core/snapshots/download-pod.t
 export { heldMessage, type Successors } from '../runtime/core/successors.ts';
 export { createArchive } from './cli/pack.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
-export { RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';
+export { simulateResume } from './simulate/resume.ts';
+export { type ClusterInput, RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';

@@ -72,7 +72,7 @@ export const readInstalled = async (
   const missing = missingIn([policies, namespaceObject]).slice(0, 1);
   if (missing[0] !== undefined && etcdCluster?.status?.clusterID === undefined) {
     throw new CommandError(
-      `Cannot determine whether the EtcdPolicies accept this new cluster or which defaults they set: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its Accepted condition.`,
+      `Cannot determine whether the EtcdPolicies accept this new cluster or which defaults they set: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its Accepted condition. If a deleted cluster with this name has retained volumes, it comes back with its data.`,
     );
   }
   return {

@@ -61,6 +61,9 @@ export type Simulated = {
   readonly objects: readonly SimulatedObject[];
 };
 
+/** The existing cluster whose ID and data a new EtcdCluster takes on. */
+export type Resumed = { readonly from: 'RetainedVolumes' | 'OrphanedMembers'; readonly clusterID: string };
+
 export type ClusterForecast = Simulated & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'ClusterForecast';
@@ -69,11 +72,12 @@ export type ClusterForecast = Simulated & {
   readonly at: string;
   /**
    * `Refused`: rejected entirely by the API server, or partly by the operator. `Stops`: the operator starts the change
-   * and then needs the user. `New`: the cluster does not exist yet.
+   * and then needs the user. `New`: the cluster does not exist yet. `Resumes`: a deleted cluster returns.
    */
-  readonly outcome: 'Nothing' | 'Changes' | 'New' | 'Refused' | 'Stops';
+  readonly outcome: 'Nothing' | 'Changes' | 'New' | 'Resumes' | 'Refused' | 'Stops';
   /** The members of a new cluster. */
   readonly makes?: { readonly members: number; readonly version: string; readonly volume?: string };
+  readonly resumes?: Resumed;
   readonly remarks: readonly string[];
   readonly notShown: readonly NotShown[];
 };
@@ -82,6 +86,7 @@ export const FORECAST_EXIT_CODES: Readonly<Record<ClusterForecast['outcome'], Ex
   Nothing: 0,
   Changes: 0,
   New: 0,
+  Resumes: 0,
   Refused: 2,
   Stops: 4,
 };

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
-import { resources } from '../../runtime/ports/kube.ts';
+import { type Kube, KubeError, resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
 import type { Command, CommandArgs, CommandContext, Connection, Output } from '../cli/command.ts';
@@ -21,6 +21,17 @@ export const createFakeApi = (): FakeApi => {
   const store = fakeKubeStore({ now: () => NOW, ownedUpdates: false, generateUid: () => `uid-${++uids}` });
   store.put(resources.namespaces, { metadata: { name: NAMESPACE }, status: { phase: 'Active' } });
   return { store, server: kubeInProcess(store) };
+};
+
+/** The same API server for a user who lacks these permissions, such as `list pods`. */
+export const forbidding = ({ server }: Pick<FakeApi, 'server'>, ...permissions: string[]): Pick<FakeApi, 'server'> => {
+  const { kube } = server;
+  const forbidden = (): Promise<never> => Promise.reject(new KubeError('Forbidden', 'forbidden'));
+  const get: Kube['get'] = (ref, options) =>
+    permissions.includes(`get ${ref.resource.plural}`) ? forbidden() : kube.get(ref, options);
+  const list: Kube['list'] = (resource, options) =>
+    permissions.includes(`list ${resource.plural}`) ? forbidden() : kube.list(resource, options);
+  return { server: { ...server, kube: { ...kube, get, list } } };
 };
 
 export type User = {

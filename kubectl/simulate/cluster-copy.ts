@@ -2,11 +2,12 @@
  * Builds the planner's view of a live cluster from the status of its objects. Members reported as serving are modelled
  * as healthy, and all others as unreachable.
  */
-import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, parseOrdinal, peerURL } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
+import { compare } from '../../api/quantity.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
@@ -38,6 +39,8 @@ export type LiveCluster = {
   readonly members: readonly EtcdMember[];
   /** Undefined if the user cannot read Pods, in which case each is assumed to match the current template. */
   readonly pods: readonly Pod[] | undefined;
+  /** Undefined if the user cannot read them. */
+  readonly volumes?: readonly PersistentVolumeClaim[] | undefined;
   /** The names of the cordoned nodes. */
   readonly cordoned: ReadonlySet<string>;
 };
@@ -223,6 +226,14 @@ const currentPod = (
   };
 };
 
+/** The size of a volume, which is below that in the spec while an expansion is incomplete. */
+const actualSize = ({ volumes, quorum }: LiveCluster, { name, requested }: ObservedVolume): string | undefined => {
+  if (volumes === undefined) return quorum.status?.smallestVolumeSize ?? requested;
+  const { spec, status } = volumes.find(({ metadata }) => metadata?.name === name) ?? {};
+  const sizes = [spec?.resources?.requests?.storage, status?.capacity?.storage].filter((size) => size !== undefined);
+  return sizes.toSorted(compare)[0] ?? requested;
+};
+
 const buildMemberList = (observed: Observed, members: readonly ObservedMember[]): readonly ListedMember[] =>
   members.flatMap((member) => {
     const { incarnation, memberID } = member.status;
@@ -286,7 +297,7 @@ export const copyCluster = (live: LiveCluster, hashes: Hashes): Observed => {
     return {
       ...member,
       pods: spec.replicas === 0 && status.phase === 'Paused' ? [] : [currentPod(bare, member, object, live, leaderID)],
-      volumes: volume === undefined ? [] : [volume],
+      volumes: volume === undefined ? [] : [{ ...volume, requested: actualSize(live, volume) }],
     };
   });
   const listed = buildMemberList(bare, copies);

@@ -4,14 +4,14 @@
  */
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
-import { type Rendered, render } from '../../functions/policy/pipeline.ts';
+import { type ClusterInNamespace, type Rendered, render } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
@@ -162,14 +162,31 @@ const assertSameRendering = (live: LiveCluster, present: Objects): void => {
   if (other !== undefined) throw new RenderMismatchError(other.metadata.name);
 };
 
-/** `current` is the current spec and `desired` is the spec after the edit. */
+/** The parts of an EtcdCluster that determine what is rendered. */
+export type ClusterInput = { readonly spec: EtcdClusterSpec; readonly annotations?: ClusterInNamespace['annotations'] };
+
+/**
+ * Switching mutual TLS restarts the members although their template stays the same. The controller detects that from
+ * the CAs of each Pod, which the copy does not have, so the switch is treated as a change of the template.
+ */
+const withMutualTls = (hashes: Hashes, { spec: current }: EtcdQuorum): Hashes => {
+  const suffix = ({ tls }: EtcdMemberSpec): string =>
+    (tls?.client?.mutual === true) === (current.tls?.client?.mutual === true) ? '' : '-switched';
+  return {
+    templateHash: (spec) => hashes.templateHash(spec) + suffix(spec),
+    restartHash: (spec) => hashes.restartHash(spec) + suffix(spec),
+  };
+};
+
+/** `desired` is the EtcdCluster after the edit. */
 export const simulate = (
   live: LiveCluster,
   installed: Installed,
-  current: EtcdClusterSpec,
-  desired: EtcdClusterSpec,
-  hashes: Hashes,
+  current: ClusterInput,
+  desired: ClusterInput,
+  podHashes: Hashes,
 ): Simulated & Preflights => {
+  const hashes = withMutualTls(podHashes, live.quorum);
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
   // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.
@@ -178,8 +195,8 @@ export const simulate = (
     const metadata = { ...quorum.metadata, ...omitUndefined({ annotations: live.quorum.metadata.annotations }) };
     return { ...objects, [QUORUM_KEY]: { ...quorum, metadata } };
   };
-  const rendered = (spec: EtcdClusterSpec, objects: Objects): Rendered =>
-    render(steps, { name, namespace, namespaceLabels, spec }, policies, annotated(objects));
+  const rendered = (cluster: ClusterInput, objects: Objects): Rendered =>
+    render(steps, { name, namespace, namespaceLabels, ...cluster }, policies, annotated(objects));
   const copy = copyCluster(live, hashes);
   const { operation, ...status } = copy.quorum?.status ?? {};
   // A membership change in progress finishes before the next one starts.
@@ -210,7 +227,7 @@ export const simulateNew = (
   name: string,
   namespace: string,
   spec: EtcdClusterSpec,
-): Simulated & { readonly members: readonly EtcdMember[] } => {
+): Simulated & { readonly members: readonly EtcdMember[]; readonly quorum: EtcdQuorum | undefined } => {
   const { objects, problems, refusal } = render(steps, { name, namespace, namespaceLabels, spec }, policies);
   const [problem] = problems;
   const why = refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
@@ -220,5 +237,6 @@ export const simulateNew = (
     steps: [],
     objects: diffObjects({}, objects),
     members: Object.values(objects).filter(isMember),
+    quorum: objects[QUORUM_KEY] as EtcdQuorum | undefined,
   };
 };

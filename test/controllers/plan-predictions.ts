@@ -44,7 +44,7 @@ const CHOICES: readonly Choice[] = [
   ['priorityClassName', [null, 'high']],
   ['progressDeadlineSeconds', [null, 300]],
   ['networkPolicy', [null, { clients: [] }]],
-  ['tls', [fullTls]],
+  ['tls', [fullTls, { ...fullTls, client: { ...fullTls.client, operatorClientSecretRef: null } }]],
   ['clientService', [null, { type: 'NodePort' }]],
 ];
 
@@ -135,7 +135,7 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
         pods: harness.pods,
         cordoned: new Set<string>(),
       };
-      const predicted = simulate(live, installed, etcdCluster.spec, editedSpec, hashes);
+      const predicted = simulate(live, installed, { spec: etcdCluster.spec }, { spec: editedSpec }, hashes);
       const events = watchMembers(harness);
       const what = `seed ${seed}, edit ${at + 1}: ${JSON.stringify(edit)}`;
       harness.edit(edit);

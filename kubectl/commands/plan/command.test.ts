@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { KubeError, resources } from '../../../runtime/ports/kube.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../../../test/controllers/harness.ts';
-import { runAs, type User } from '../user.fixture.ts';
+import { bootstrappedWithTls } from '../../../test/controllers/tls-secrets.ts';
+import { forbidding, runAs, type User } from '../user.fixture.ts';
 import { plan } from './command.ts';
 import { applyMergePatch, type Patch } from './edit.ts';
 
@@ -141,10 +143,7 @@ describe('kubectl etcd plan', () => {
   });
 
   it('needs permission to read policies for a new cluster, but not for an existing one', async () => {
-    const { kube } = harness.server;
-    const list: typeof kube.list = (resource, options) =>
-      resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeError('Forbidden', 'no')) : kube.list(resource, options);
-    const tenant = { server: { ...harness.server, kube: { ...kube, list } } };
+    const tenant = forbidding(harness, 'list etcdpolicies');
     const file = fileWith('other', { version: '3.6.16' });
     await assert.rejects(
       runAs(tenant, plan, { options: { filename: 'claim.yaml' } }, { withInput: dryRun, file }),
@@ -160,6 +159,32 @@ describe('kubectl etcd plan', () => {
     assert.match(printed, /Not shown .*list etcdpolicies/);
   });
 
+  it('cannot tell a tenant the outcome of an edit that would also apply pending policy changes', async () => {
+    const setPolicy = (policy: object | undefined): void =>
+      harness.change(resources.etcdclusters, CLUSTER, ({ status }) => Object.assign(status ?? {}, { policy }));
+    const asTenant = (edit: string) =>
+      runAs(forbidding(harness, 'list etcdpolicies'), plan, { name: CLUSTER, rest: [edit] }, { withInput: dryRun });
+    const { policy } = harness.etcdCluster?.status ?? {};
+    setPolicy({ matched: ['gold'], waiting: { gold: 'resources' } });
+    await assert.rejects(asTenant('progressDeadlineSeconds=300'), /also applies pending changes of EtcdPolicy gold/);
+    assert.equal((await asTenant('replicas=4')).code, 0, 'scaling is not an edit');
+    setPolicy(policy);
+  });
+
+  it('rejects a mistyped field, which the API server only warns about', async () => {
+    const answer = { stdout: JSON.stringify(harness.etcdCluster), stderr: 'Warning: unknown field "spec.replica"\n' };
+    const { code, output: printed } = await runPlan(`${CLUSTER} replica=5`, { withInput: () => answer });
+    assert.equal(code, 2);
+    assert.match(printed, /Rejected {4}unknown field "spec\.replica"/);
+  });
+
+  it('predicts the rollout for a new value of the restarted-at annotation', async () => {
+    const annotations = { [ANNOTATIONS.restartedAt]: 'now' };
+    const file = JSON.stringify({ ...harness.etcdCluster, metadata: { name: CLUSTER, annotations } });
+    const { output: printed } = await runAs(harness, plan, { options: { filename: 'x' } }, { withInput: dryRun, file });
+    assert.match(printed, /3 members restart, one at a time/);
+  });
+
   it('explains how to specify a change', async () => {
     await assert.rejects(runPlan(CLUSTER), /Specify a file with -f, or a cluster and its new values/);
     await assert.rejects(runPlan(`${CLUSTER} replicas`), /replicas is not of the form field=value/);
@@ -167,5 +192,105 @@ describe('kubectl etcd plan', () => {
       runAs(harness, plan, { options: { filename: 'x' } }, { file: 'kind: Pod' }),
       /x contains no EtcdCluster with a name/,
     );
+  });
+});
+
+describe('kubectl etcd plan, on a cluster of its own', () => {
+  let shared: Harness;
+  beforeEach(() => {
+    shared = harness;
+    harness = createHarness();
+  });
+  afterEach(() => {
+    harness.close();
+    harness = shared;
+  });
+
+  const bootstrap = async (spec: Record<string, unknown>): Promise<string> => {
+    harness.apply(spec);
+    await harness.settled();
+    return harness.quorum?.status?.clusterID ?? '';
+  };
+
+  const planFile = (spec: Partial<EtcdCluster['spec']>, ...forbidden: string[]) =>
+    runAs(
+      forbidding(harness, ...forbidden),
+      plan,
+      { options: { filename: 'demo.yaml' } },
+      { withInput: dryRun, file: fileWith(CLUSTER, { version: '3.6.16', replicas: 3, ...spec }) },
+    );
+
+  it('promises an expansion only if the StorageClass allows it', async () => {
+    await bootstrap({ storage: { size: '1Gi', storageClassName: 'local' } });
+    const larger = { storage: { size: '2Gi', storageClassName: 'local' } };
+    assert.match((await planFile(larger)).output, /StorageClass local does not exist/);
+    harness.store.put(resources.storageclasses, { metadata: { name: 'local' }, provisioner: 'x' });
+    const refused = await planFile(larger);
+    assert.equal(refused.code, 4);
+    assert.match(refused.output, /VolumeNotGrown: the volume of demo-0 .* local does not set allowVolumeExpansion/);
+    assert.doesNotMatch(refused.output, /is expanded while/);
+    for (const permission of ['list storageclasses', 'list persistentvolumeclaims']) {
+      const { output } = await planFile(larger, permission);
+      assert.match(output, new RegExp(`Not shown +whether the StorageClass allows .*permission to ${permission}`));
+    }
+    const expandable = { metadata: { name: 'local' }, provisioner: 'x', allowVolumeExpansion: true };
+    harness.store.put(resources.storageclasses, expandable);
+    const allowed = await planFile(larger);
+    assert.equal(allowed.code, 0);
+    assert.match(allowed.output, /3\. the volume of demo-2 is expanded/);
+  });
+
+  it('predicts that an incomplete expansion can be reverted', async () => {
+    await bootstrap({ storage: { size: '1Gi' } });
+    harness.change(resources.persistentvolumeclaims, harness.podOf(0).metadata.name, ({ status }) =>
+      Object.assign(status ?? {}, { capacity: { storage: '1Gi' } }),
+    );
+    harness.edit({ storage: { size: '2Gi' } });
+    await harness.advance(320_000);
+    for (const forbidden of [[], ['list persistentvolumeclaims']]) {
+      const { code, output } = await planFile({ storage: { size: '1Gi' } }, ...forbidden);
+      assert.equal(code, 0, output);
+      assert.match(output, /Note +this reverts the incomplete expansion/);
+    }
+  });
+
+  it('predicts the rollout that switching mutual TLS causes', async () => {
+    await bootstrappedWithTls(harness);
+    const off = await runPlan(`${CLUSTER} tls.client.operatorClientSecretRef=null`);
+    assert.match(off.output, /3 members restart, one at a time/);
+    harness.edit({ tls: { client: { operatorClientSecretRef: null } } });
+    await harness.advance(60_000);
+    await harness.settled();
+    const on = await runPlan(`${CLUSTER} tls.client.operatorClientSecretRef.name=operator`);
+    assert.match(on.output, /3 members restart, one at a time/);
+  });
+
+  it('shows that a deleted cluster comes back, or why it cannot', async () => {
+    const clusterID = await bootstrap({});
+    harness.remove(resources.etcdclusters, CLUSTER);
+    await assert.rejects(planFile({}), /If demo is still being deleted, try again/);
+    await harness.until(({ quorum, members }) => quorum === undefined && members.length === 0, 'it is deleted');
+    const back = await planFile({});
+    assert.equal(back.code, 0);
+    assert.ok(
+      back.output.startsWith(`This brings back the deleted cluster demo (cluster ID ${clusterID})`),
+      back.output,
+    );
+    const older = await planFile({ version: '3.5.23' });
+    assert.equal(older.code, 4);
+    assert.match(older.output, /ReturnRefused: .*set spec\.version to 3\.6\.16/);
+    assert.match(
+      (await planFile({ storage: { medium: 'Memory', size: '1Gi' } })).output,
+      /^This creates a new cluster/,
+    );
+    await assert.rejects(planFile({}, 'list persistentvolumeclaims'), /Cannot determine whether this creates a new/);
+  });
+
+  it('shows that orphaned members are adopted', async () => {
+    const clusterID = await bootstrap({});
+    harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
+    await harness.until(({ etcdCluster }) => etcdCluster === undefined, 'it is deleted');
+    const { output } = await planFile({});
+    assert.ok(output.startsWith(`This adopts the orphaned members of demo (cluster ID ${clusterID})`), output);
   });
 });

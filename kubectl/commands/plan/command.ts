@@ -7,8 +7,9 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
-import { CONTAINER } from '../../../api/names.ts';
+import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { compare } from '../../../api/quantity.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
@@ -20,13 +21,15 @@ import {
   DISRUPTIVE_STEPS,
   FORECAST_EXIT_CODES,
   type Installed,
+  type Resumed,
   type Simulated,
 } from '../../cluster/forecast.ts';
-import { ifKnown, missingIn, type NotShown, type ObservedCluster } from '../../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import type { Successors } from '../../lazy.ts';
+import type { ClusterInput, Successors } from '../../lazy.ts';
 import { parseEdit, validateEdit } from './dry-run.ts';
 import { forecastText } from './text.ts';
+import { readVolumes, withExpansionCheck } from './volumes.ts';
 
 const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Simulated): ClusterForecast['outcome'] => {
   if (refusal !== undefined) return 'Refused';
@@ -69,6 +72,12 @@ const NOTHING: Simulated = { waitsFor: [], steps: [], objects: [] };
 const CERTIFICATES =
   'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#rotating-a-ca';
 
+const REVERTS = 'this reverts the incomplete expansion. Volumes that have already grown keep their size';
+
+/** The API server accepts that only while a volume has not reached the larger size. */
+const lowersSize = ({ storage: current }: EtcdClusterSpec, { storage: desired }: EtcdClusterSpec): boolean =>
+  current?.size !== undefined && desired?.size !== undefined && compare(desired.size, current.size) < 0;
+
 const collectRemarks = (
   { steps }: Simulated,
   { metadata, spec }: EtcdCluster,
@@ -89,26 +98,70 @@ const collectRemarks = (
   ];
 };
 
-/** Builds the plan for a cluster that has not been bootstrapped yet. */
+type ClusterRef = Pick<ClusterForecast, 'name' | 'namespace'>;
+
+const requireKnown = <T>(name: string, read: Read<T>): T => {
+  if (read.known) return read.value;
+  throw new CommandError(
+    `Cannot determine whether this creates a new cluster or brings back a deleted ${name} with its data: ${read.missing.why}.`,
+  );
+};
+
+/** Finds a cluster that still runs although its EtcdCluster is gone. Throws if something else is left of it. */
+const findOrphaned = async (reader: Reader, { name, namespace }: ClusterRef): Promise<Resumed | undefined> => {
+  const found = reader.kube.get({ resource: resources.etcdquorums, namespace, name }, reader);
+  const quorum = requireKnown(name, await tryRead('', `get etcdquorums in namespace ${namespace}`, found));
+  const { clusterID } = quorum?.status ?? {};
+  // An orphaning deletion removes the owner. Otherwise the garbage collector is about to delete the EtcdQuorum.
+  if (clusterID !== undefined && (quorum?.metadata.ownerReferences ?? []).length === 0)
+    return { from: 'OrphanedMembers', clusterID };
+  if (requireKnown(name, await readVolumes(reader, namespace, `${LABELS.cluster}=${name}`)).length === 0)
+    return undefined;
+  throw new CommandError(
+    `Cannot determine the outcome: volumes with the label ${LABELS.cluster}=${name} exist without an EtcdCluster. If ${name} is still being deleted, try again in a minute. Otherwise see docs/runbooks/unexpected-members.md`,
+  );
+};
+
+/** Builds the plan for an EtcdCluster that has no bootstrapped cluster yet. `isKnown` is set if it is already applied. */
 const planNewCluster = async (
-  ref: Pick<ClusterForecast, 'name' | 'namespace'>,
+  ref: ClusterRef,
   desired: EtcdClusterSpec,
   installed: Installed,
+  reader: Reader,
   isKnown: boolean,
 ): Promise<PlanResult> => {
-  const { simulateNew } = await import('../../lazy.ts');
-  const { members, ...simulated } = simulateNew(installed, ref.name, ref.namespace, desired);
+  const { simulateNew, simulateResume } = await import('../../lazy.ts');
+  const { name, namespace } = ref;
+  const { members, quorum, ...simulated } = simulateNew(installed, name, namespace, desired);
+  const plain = { ...simulated, remarks: [], notShown: [] };
+  if (simulated.refusal !== undefined || quorum === undefined) return { outcome: 'Refused', ...plain };
+  const orphaned = isKnown ? undefined : await findOrphaned(reader, ref);
+  if (orphaned !== undefined) {
+    const remarks = ['the members are then updated to match this spec, which is not simulated'];
+    return { outcome: 'Resumes', ...plain, objects: [], resumes: orphaned, remarks };
+  }
+  const retained = requireKnown(name, await readVolumes(reader, namespace, `${LABELS.retained}=${name}`));
+  const resumed = simulateResume(name, quorum.spec, retained);
+  if (resumed !== undefined) {
+    if (resumed.stops !== undefined) return { outcome: 'Stops', ...plain, ...resumed };
+    const remarks = [
+      ...(desired.bootstrap?.restore === undefined
+        ? []
+        : ['spec.bootstrap.restore is ignored, because the volumes exist']),
+      `to start empty instead, first delete the PersistentVolumeClaims with the label ${LABELS.retained}=${name}`,
+    ];
+    return { outcome: 'Resumes', ...plain, ...resumed, remarks };
+  }
   const [first] = members;
   const volume = first?.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
   const makes = first && { members: members.length, version: first.spec.version, ...omitUndefined({ volume }) };
   return {
-    outcome: simulated.refusal === undefined ? 'New' : 'Refused',
+    outcome: 'New',
     ...omitUndefined({ makes }),
-    ...simulated,
+    ...plain,
     remarks: isKnown
       ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
       : [],
-    notShown: [],
   };
 };
 
@@ -148,26 +201,36 @@ const withPreflight = async (
 
 const planEdit = async (
   { etcdCluster, observed, quorum, members }: Running,
-  desired: EtcdClusterSpec,
+  desired: ClusterInput,
   installed: Installed,
   reader: Reader,
 ): Promise<PlanResult> => {
   const { simulate, RenderMismatchError, hashes } = await import('../../lazy.ts');
   const { name, namespace, now } = observed;
-  const cordoned = await readCordoned(reader);
+  const [cordoned, volumes] = await Promise.all([
+    readCordoned(reader),
+    readVolumes(reader, namespace, `${LABELS.cluster}=${name}`),
+  ]);
+  const current = { spec: userSpec(etcdCluster), annotations: etcdCluster.metadata.annotations };
   const live = {
     ...{ name, namespace, now, quorum, members, claimUID: etcdCluster.metadata.uid },
     pods: ifKnown(observed.pods),
+    volumes: ifKnown(volumes),
     cordoned: ifKnown(cordoned) ?? new Set<string>(),
   };
   try {
-    const { successors, ...simulated } = simulate(live, installed, userSpec(etcdCluster), desired, hashes);
-    const simulation = await withPreflight(simulated, successors, reader);
+    const { successors, ...simulated } = simulate(live, installed, current, desired, hashes);
+    const simulation = await withExpansionCheck(await withPreflight(simulated, successors, reader), volumes, reader);
+    const outcome = outcomeOf(simulation);
+    const reverts = outcome !== 'Refused' && lowersSize(current.spec, desired.spec);
     const removesMember = simulation.steps.some((step) => step.do === 'RemoveMember');
     return {
-      outcome: outcomeOf(simulation),
+      outcome: outcome === 'Nothing' && reverts ? 'Changes' : outcome,
       ...simulation,
-      remarks: collectRemarks(simulation, etcdCluster, desired, members.length),
+      remarks: [
+        ...(reverts ? [REVERTS] : []),
+        ...collectRemarks(simulation, etcdCluster, desired.spec, members.length),
+      ],
       notShown: [...missingIn([observed.pods, ...(removesMember ? [cordoned] : [])]), ...simulation.notShown],
     };
   } catch (error) {
@@ -186,6 +249,20 @@ const isTakingOver = (running: Running | undefined, desired: EtcdClusterSpec): b
   running === undefined
     ? desired.takeover !== undefined
     : (running.quorum.status?.takingOver?.oldMembers ?? []).length > 0;
+
+/** An edit other than scaling also applies the policy changes that wait for it, which may restart the members. */
+const assertNoPendingDefaults = (
+  etcdCluster: EtcdCluster,
+  desired: EtcdClusterSpec,
+  [unreadPolicies]: readonly NotShown[],
+): void => {
+  const waiting = Object.keys(etcdCluster.status?.policy?.waiting ?? {});
+  const isEdited = !equalJson({ ...userSpec(etcdCluster), replicas: 0 }, { ...desired, replicas: 0 });
+  if (unreadPolicies === undefined || waiting.length === 0 || !isEdited) return;
+  throw new CommandError(
+    `Cannot determine the outcome: this edit also applies pending changes of EtcdPolicy ${waiting.join(', ')}, and ${unreadPolicies.why}. To see which fields they set: kubectl etcd policy ${etcdCluster.metadata.name}`,
+  );
+};
 
 const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<ClusterForecast> => {
   const connection = await ctx.connect();
@@ -214,10 +291,11 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
       `${name} is taking over an existing cluster, and changes cannot be simulated until that completes. See docs/guides/migration.md`,
     );
   }
+  if (running !== undefined) assertNoPendingDefaults(running.etcdCluster, desired, notShown);
   const result =
     running === undefined
-      ? await planNewCluster(edit, desired, installed, etcdCluster !== undefined)
-      : await planEdit(running, desired, installed, reader);
+      ? await planNewCluster(edit, desired, installed, reader, etcdCluster !== undefined)
+      : await planEdit(running, { spec: desired, annotations: validated.annotations }, installed, reader);
   const remarks = [...validated.warnings, ...result.remarks];
   return { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
 };

@@ -41,6 +41,7 @@ export const parseEdit = async (ctx: CommandContext, args: CommandArgs, namespac
 export type DryRunResult =
   | {
       readonly spec: EtcdClusterSpec;
+      readonly annotations: EtcdCluster['metadata']['annotations'];
       readonly warnings: readonly string[];
       readonly notShown: readonly NotShown[];
     }
@@ -63,7 +64,12 @@ export const validateEdit = async (
           '',
         );
   if (stdout.trim() !== '') {
-    return { spec: (JSON.parse(stdout) as EtcdCluster).spec, warnings: parseWarnings(stderr), notShown: [] };
+    const warnings = parseWarnings(stderr);
+    // `kubectl patch` has no strict validation, so the API server only warns that it drops a mistyped field.
+    const unknown = warnings.filter((warning) => warning.startsWith('unknown field '));
+    if (unknown.length > 0) return { refusal: unknown.join(', ') };
+    const { spec, metadata } = JSON.parse(stdout) as EtcdCluster;
+    return { spec, annotations: metadata.annotations, warnings, notShown: [] };
   }
   const why = classifyDryRunError(stderr);
   if (why.is !== 'failure' && edit.mistakes.length > 0) return { refusal: edit.mistakes.join('. ') };
@@ -76,6 +82,10 @@ export const validateEdit = async (
   const missingPermission = `you lack permission to ${why.verb} etcdclusters in namespace ${edit.namespace}`;
   return {
     spec,
+    annotations: {
+      ...live?.metadata.annotations,
+      ...('etcdCluster' in edit ? edit.etcdCluster.metadata.annotations : {}),
+    },
     warnings: [],
     notShown: [{ what: 'whether the API server accepts this edit', why: missingPermission }],
   };

@@ -25,7 +25,15 @@ const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) =
 const stepText = ({ do: what, member = '', leads, unsure }: SimulatedStep): string =>
   `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
-const headline = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {
+const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterForecast): string => {
+  if (resumes !== undefined) {
+    const cluster = `${name} (cluster ID ${resumes.clusterID})`;
+    if (outcome === 'Stops')
+      return `The deleted cluster ${cluster} has retained volumes, but cannot resume with this spec.`;
+    return resumes.from === 'RetainedVolumes'
+      ? `This brings back the deleted cluster ${cluster} with its data, from its retained volumes.`
+      : `This adopts the orphaned members of ${cluster} with their data.`;
+  }
   if (outcome === 'Nothing') return `No changes to ${name}: its members and other objects stay as they are.`;
   if (makes !== undefined && outcome !== 'Refused') {
     const volume = makes.volume === undefined ? 'in-memory storage' : `a volume of ${makes.volume}`;

@@ -4,6 +4,7 @@
  * docs/design/deletion.md#retained-volumes.
  */
 
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
@@ -27,7 +28,7 @@ const isMemberVolume = (volume: ObservedRetained): volume is MemberVolume =>
  * that a recovery or restore replaced. The deletion time does not distinguish them, because all volumes were retained
  * at about the same time.
  */
-const volumesOfLastCluster = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
+export const volumesOfLastCluster = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
   const members = volumes.filter(isMemberVolume);
   const last = members.toSorted(
     (a, b) =>
@@ -55,8 +56,7 @@ const unclaimedVolumes = ({ clusterID, slots, observed }: ClusterState): readonl
 const discardCommand = (cluster: string): string => `kubectl delete pvc -l ${LABELS.retained}=${cluster}`;
 
 /** Why the members could not start on the volume with the current spec. */
-const resumeBlocker = (s: Recorded, { of }: MemberVolume): string | undefined => {
-  const { version, tls } = s.quorum.spec;
+const resumeBlocker = ({ version, tls }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined => {
   if (validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version)) {
     return `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`;
   }
@@ -65,6 +65,19 @@ const resumeBlocker = (s: Recorded, { of }: MemberVolume): string | undefined =>
   return of.peerTls
     ? 'its members use peer TLS: set spec.tls.peer again'
     : 'its members do not use peer TLS: remove spec.tls.peer';
+};
+
+/** Why a cluster with this spec cannot resume from the volumes, and what the user can do. */
+export const resumeRefusal = (
+  cluster: string,
+  spec: EtcdQuorumSpec,
+  volumes: readonly MemberVolume[],
+): string | undefined => {
+  const why = volumes.map((volume) => resumeBlocker(spec, volume)).find((one) => one !== undefined);
+  return why === undefined
+    ? undefined
+    : `the volumes of a deleted EtcdCluster ${cluster} were retained, but this one cannot resume from them: ${why}. You can ` +
+        `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(cluster)}`;
 };
 
 const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | undefined => {
@@ -79,16 +92,8 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
     return wait('Returning', 'waiting for the Pods of the deleted cluster to terminate', RETRY_MS);
   }
-  const why = volumes.map((volume) => resumeBlocker(s, volume)).find((one) => one !== undefined);
-  if (why !== undefined) {
-    return {
-      do: 'AskHuman',
-      reason: 'ReturnRefused',
-      message:
-        `the volumes of a deleted EtcdCluster ${cluster} were retained, but this one cannot resume from them: ${why}. You can ` +
-        `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(cluster)}`,
-    };
-  }
+  const message = resumeRefusal(cluster, s.quorum.spec, volumes);
+  if (message !== undefined) return { do: 'AskHuman', reason: 'ReturnRefused', message };
   return {
     do: 'BeginReturn',
     clusterID: first.of.clusterID,
