@@ -45,7 +45,8 @@ export const tryRead = async <T>(what: string, permission: string, work: Promise
 
 const FATAL_REASONS: readonly KubeErrorReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
 
-const inNamespace = (namespace: string): string => `in namespace ${namespace}`;
+const inNamespace = (namespace: string | undefined): string =>
+  namespace === undefined ? 'in all namespaces' : `in namespace ${namespace}`;
 
 /** Lists a resource in one namespace, or in all namespaces. */
 export const readAll = async <T extends KubeObject>(
@@ -62,9 +63,8 @@ export const readAll = async <T extends KubeObject>(
       );
     }
     if (isKubeError(error, 'Forbidden')) {
-      const where = namespace === undefined ? 'in all namespaces' : inNamespace(namespace);
       const hint = namespace === undefined ? ' Use -n to specify a namespace that you can access.' : '';
-      throw new CommandError(`You lack permission to list ${resource.plural} ${where}.${hint}`);
+      throw new CommandError(`You lack permission to list ${resource.plural} ${inNamespace(namespace)}.${hint}`);
     }
     throw error;
   }
@@ -74,33 +74,43 @@ export const readAll = async <T extends KubeObject>(
 export const readEtcdClusters = (reader: Reader, namespace: string | undefined) =>
   readAll(reader, resources.etcdclusters, namespace);
 
-/** Lists deleted clusters with retained volumes. Empty if the user lacks permission to list volumes. */
+/** Lists deleted clusters with retained volumes. */
 export const readDeleted = (
   { kube, signal, deadlineMs }: Reader,
   namespace: string | undefined,
-): Promise<Read<readonly DeletedCluster[]>> => {
-  const options = { namespace, labelSelector: LABELS.retained, signal, deadlineMs };
-  const found = kube.list(resources.persistentvolumeclaims, options).then(
-    ({ items }) => findDeletedClusters(items),
-    (error: unknown) => {
-      if (isKubeError(error, 'Forbidden')) return [];
-      throw error;
-    },
+): Promise<Read<readonly DeletedCluster[]>> =>
+  tryRead(
+    'deleted clusters that can still be brought back',
+    `list persistentvolumeclaims ${inNamespace(namespace)}`,
+    kube
+      .list(resources.persistentvolumeclaims, { namespace, labelSelector: LABELS.retained, signal, deadlineMs })
+      .then(({ items }) => findDeletedClusters(items)),
   );
-  return tryRead('deleted clusters with retained volumes', 'list persistentvolumeclaims', found);
-};
+
+const UNDELETE = 'apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md';
 
 const notFoundError = async (reader: Reader, namespace: string, name: string): Promise<CommandError> => {
-  const deleted = ifKnown(await readDeleted(reader, namespace))?.find((one) => one.name === name);
-  if (deleted !== undefined) {
+  const [deleted, others] = await Promise.all([
+    readDeleted(reader, namespace),
+    tryRead('', '', reader.kube.list(resources.etcdclusters, { namespace, ...reader })),
+  ]);
+  const found = ifKnown(deleted)?.find((one) => one.name === name);
+  if (found !== undefined) {
     return new CommandError(
-      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
+      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(found)}: ${UNDELETE}`,
     );
   }
-  const others = (await readEtcdClusters(reader, namespace)).map((etcdCluster) => etcdCluster.metadata.name);
-  const known = others.length === 0 ? 'It has no clusters.' : `It has: ${others.slice(0, 20).join(', ')}.`;
+  const names = ifKnown(others)?.items.map(({ metadata }) => metadata.name);
   return new CommandError(
-    `Namespace ${namespace} has no EtcdCluster ${name}. ${known} To see all namespaces: kubectl etcd status -A`,
+    [
+      `Namespace ${namespace} has no EtcdCluster ${name}.`,
+      ...(names === undefined
+        ? []
+        : [names.length === 0 ? 'It has no clusters.' : `It has: ${names.slice(0, 20).join(', ')}.`]),
+      deleted.known
+        ? 'To see all namespaces: kubectl etcd status -A'
+        : `Cannot check for retained volumes: ${deleted.missing.why}. If ${name} was deleted within its retention period (three days by default), ${UNDELETE}`,
+    ].join(' '),
   );
 };
 
@@ -138,8 +148,11 @@ export const readCluster = async (
   if (!etcdCluster.known && !quorum.known) {
     throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
   }
-  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined)
+  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined) {
+    // A cluster that is new or that a policy has rejected has no EtcdQuorum.
+    if (!etcdCluster.known) throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}.`);
     throw await notFoundError(reader, namespace, name);
+  }
   return {
     name,
     namespace,

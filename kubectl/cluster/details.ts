@@ -5,7 +5,11 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { legacyConditionDetails, legacyMemberDetails, type Reported } from './legacy-messages.ts';
 
-export type Details = ConditionDetails & MemberDetails;
+export type Details = ConditionDetails &
+  MemberDetails & {
+    /** A composition function is running and has rejected the EtcdCluster, for example because it is too large. */
+    readonly rejectedByFunction?: true;
+  };
 
 const unlessEmpty = (details: Details): Details | undefined =>
   Object.keys(details).length === 0 ? undefined : details;
@@ -15,6 +19,10 @@ export const quorumDetails = ({ status }: EtcdQuorum, condition: Reported): Deta
   const { type: _, ...details } = status.conditionDetails.find(({ type }) => type === condition.type) ?? { type: '' };
   return unlessEmpty(details);
 };
+
+/** Crossplane reports every failure as `ReconcileError`, so only its message tells a fatal result from an outage. */
+export const crossplaneDetails = ({ type, message = '' }: Reported): Details | undefined =>
+  type === 'Synced' && message.includes('returned a fatal result') ? { rejectedByFunction: true } : undefined;
 
 export const memberDetails = ({ status }: EtcdMember, ready: Reported): Details | undefined =>
   unlessEmpty(status?.readyDetails ?? legacyMemberDetails(ready));
@@ -33,6 +41,9 @@ export type RecoveryChoice = {
   readonly survivor?: string;
   readonly snapshot?: string;
 };
+
+export const isIncomplete = ({ survivor, snapshot }: RecoveryChoice): boolean =>
+  survivor === undefined && snapshot === undefined;
 
 export const recoveryOptions = (details: Details | undefined): RecoveryChoice[] =>
   (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot }) => ({

@@ -9,6 +9,7 @@ import { isRunning } from './etcdctl-pod.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 const NODE_LOST: Reason = 'NodeLost';
+const NOT_ANSWERING: Reason = 'NotAnswering';
 
 type MemberReason = { readonly member: string; readonly reason: string };
 
@@ -19,10 +20,11 @@ type MemberReason = { readonly member: string; readonly reason: string };
 export const unresponsiveMembers = ({ pods, quorum }: ObservedCluster, troubles: readonly MemberReason[]): string[] => {
   const onLostNodes = troubles.filter(({ reason }) => reason === NODE_LOST).map(({ member }) => member);
   const responding = (ifKnown(quorum)?.status?.survivors ?? []).map(({ member }) => member);
-  return (ifKnown(pods) ?? [])
-    .filter(isRunning)
-    .flatMap(({ metadata }) => metadata?.labels?.[LABELS.member] ?? [])
-    .filter((member) => !responding.includes(member) && !onLostNodes.includes(member));
+  // A user who cannot list Pods, such as a tenant, needs the warning too.
+  const running = pods.known
+    ? pods.value.filter(isRunning).flatMap(({ metadata }) => metadata?.labels?.[LABELS.member] ?? [])
+    : troubles.filter(({ reason }) => reason === NOT_ANSWERING).map(({ member }) => member);
+  return running.filter((member) => !responding.includes(member) && !onLostNodes.includes(member));
 };
 
 /** Members to wait for before confirming a recovery from a snapshot. Empty if a survivor is offered. */

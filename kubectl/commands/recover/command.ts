@@ -5,7 +5,7 @@
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import type { RecoveryChoice } from '../../cluster/details.ts';
+import { isIncomplete, type RecoveryChoice } from '../../cluster/details.ts';
 import { EXIT_CODES } from '../../cluster/health.ts';
 import { sanitize } from '../../util/terminal.ts';
 import { loadExplanation } from '../explain/command.ts';
@@ -15,6 +15,8 @@ import { progressText, recoveryText } from './text.ts';
 
 const readRecovery = async (ctx: CommandContext, { name = '', options }: CommandArgs): Promise<ClusterRecovery> => {
   const { observed, explanation } = await loadExplanation(ctx, name);
+  if (!observed.quorum.known)
+    throw new CommandError(`Cannot determine whether ${name} has lost quorum: ${observed.quorum.missing.why}.`);
   const found = sanitize(buildRecovery(observed, explanation, (await ctx.connect()).kubectl));
   // Choosing a source with --from means that the user does not want to wait for unreachable members.
   return options.from === undefined ? found : { ...found, unheard: [] };
@@ -75,7 +77,7 @@ const decide = async (ctx: CommandContext, args: CommandArgs, found: ClusterReco
   // progress.
   if (found.keptBy !== undefined) return ctx.canPrompt ? 'follow' : 'leave';
   if (args.options.yes !== true) {
-    if (!ctx.canPrompt) return 'leave';
+    if (!ctx.canPrompt || isIncomplete(option)) return 'leave';
     if (!(await confirmRecovery(ctx, found, option))) {
       ctx.print('\nNothing was changed.');
       return 'leave';

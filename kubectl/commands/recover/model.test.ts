@@ -33,10 +33,14 @@ const toSurvivor = {
 const recoveryFor = (
   status: Partial<EtcdQuorumStatus>,
   explanation: Partial<ClusterExplanation>,
-  pods: readonly Pod[] = [],
+  pods: readonly Pod[] | 'forbidden' = [],
 ) => {
   const quorum = known({ status: { phase: 'QuorumLost', clusterID: 'c1', ...status } } as unknown as EtcdQuorum);
-  const observed = { quorum, pods: known(pods), etcdCluster: known(undefined) } as unknown as ObservedCluster;
+  const observed = {
+    quorum,
+    pods: pods === 'forbidden' ? { known: false } : known(pods),
+    etcdCluster: known(undefined),
+  } as unknown as ObservedCluster;
   const rest = { name: 'demo', at: '2026-01-01T00:04:00Z', sentence: 'demo', state: 'NotServing', troubles: [] };
   const fullExplanation = { ...rest, actions: [], notShown: [], ...explanation } as unknown as ClusterExplanation;
   return buildRecovery(observed, fullExplanation, (words) => `kubectl ${words}`);
@@ -77,5 +81,25 @@ describe('a running but unresponsive member', () => {
     const status = { survivors: [survivor('demo-2', '9')] };
     const other = recoveryFor(status, { consents: [toSurvivor] }, [running('demo-1'), running('demo-2')]);
     assert.deepEqual(other.unheard, []);
+  });
+});
+
+describe('the confirmation', () => {
+  it('promises to write only a line that is complete', () => {
+    const line = 'recovery: {source: {"s3":{"key":"SNAPSHOT.db"}}, clusterID: "c1", acceptDataLoss: true}';
+    const incomplete = recoveryText(page, recoveryFor({}, { consents: [{ says: '', line }] }));
+    assert.match(incomplete, /complete this line with the snapshot's location/);
+    assert.doesNotMatch(incomplete, /--yes/);
+    assert.match(recoveryText(page, recoveryFor({}, { consents: [toSnapshot] })), /with --yes, this command does it/);
+  });
+
+  it('waits for an unresponsive member even if the user cannot list Pods', () => {
+    const troubles = [{ member: 'demo-1', reason: 'NotAnswering', message: '' }];
+    assert.deepEqual(recoveryFor({}, { consents: [toSnapshot], troubles }, 'forbidden').unheard, ['demo-1']);
+  });
+
+  it('does not claim that a cluster has quorum if it has never served', () => {
+    const text = recoveryText(page, recoveryFor({ phase: 'Bootstrapping' }, { consents: [] }));
+    assert.equal(text, 'The operator reports no quorum loss for demo. There is nothing to recover.');
   });
 });

@@ -1,6 +1,8 @@
 /** Formats the output of `recover`, with the lossless option first and the recovery that loses data last. */
 import type { Reason } from '../../../api/reasons.ts';
 import { commandsText, indented } from '../../advice/explain-text.ts';
+import { isIncomplete } from '../../cluster/details.ts';
+import type { State } from '../../cluster/health.ts';
 import { formatCause, headText, notShownText, reasonText } from '../../cluster/status-text.ts';
 import { ago, colourize, type Page, sections, table, wrap } from '../../util/terminal.ts';
 import type { ClusterRecovery, RecoverySource } from './model.ts';
@@ -56,10 +58,12 @@ const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
       ),
     ];
   }
+  const needsCompletion = consents.slice(0, 1).some(isIncomplete);
+  const add = needsCompletion ? "complete this line with the snapshot's location, and add it" : 'add this line';
   const where =
     keptBy === undefined
-      ? "Add this line to the EtcdCluster's spec. In a terminal, or with --yes, this command does it for you:"
-      : `${keptBy} manages this EtcdCluster, so add this line to its spec in Git:`;
+      ? `To confirm, ${add} to the EtcdCluster's spec${needsCompletion ? '' : '. In a terminal, or with --yes, this command does it for you'}:`
+      : `${keptBy} manages this EtcdCluster, so ${add} to its spec in Git:`;
   return [
     isCopy(recovery)
       ? colourize(page, 'bold', '3. Give the copy its own cluster ID')
@@ -72,13 +76,18 @@ const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
   ];
 };
 
+/** A cluster in these states may never have had quorum, or may have been stopped on purpose. */
+const WITHOUT_QUORUM: readonly State[] = ['NotServing', 'Unknown', 'Paused', 'Deleting'];
+
 /** One line for the operator's current step. Undefined while it is waiting for the user. */
-export const progressText = ({ progress, stage, name, lost, state }: ClusterRecovery): string | undefined =>
-  stage === 'NotLost'
-    ? `${name} has quorum. ${lost === undefined ? 'There is nothing to recover.' : `${state === 'Healthy' ? 'All members are serving. ' : ''}Last recovery: ${lost}`}`
-    : progress === undefined
-      ? undefined
-      : `${progress}.`;
+export const progressText = ({ progress, stage, name, lost, state }: ClusterRecovery): string | undefined => {
+  if (stage !== 'NotLost') return progress === undefined ? undefined : `${progress}.`;
+  const quorum = WITHOUT_QUORUM.includes(state)
+    ? `The operator reports no quorum loss for ${name}.`
+    : `${name} has quorum.`;
+  if (lost === undefined) return `${quorum} There is nothing to recover.`;
+  return `${quorum} ${state === 'Healthy' ? 'All members are serving. ' : ''}Last recovery: ${lost}`;
+};
 
 export const recoveryText = (page: Page, recovery: ClusterRecovery): string => {
   const { at, runtimeProblem, stage, notShown } = recovery;

@@ -104,6 +104,8 @@ ${TASK_CODES_TEXT}`,
         backup,
       });
       if (destination === undefined) {
+        if (!observed.etcdCluster.known)
+          throw new CommandError(`Cannot read spec.backup of ${cluster}: ${observed.etcdCluster.missing.why}.`);
         throw new CommandError(
           `${cluster} has no spec.backup, so the snapshot has no destination. Specify a volume with --pvc or an existing EtcdSnapshot with --beside. See docs/guides/backup.md`,
         );
