@@ -1,5 +1,6 @@
 /** The text and JSON output of `npm run policy`. CI jobs parse the JSON, so never rename or remove its fields. */
 import { plainText } from '../api/plain-text.ts';
+import { pluralize } from '../api/pluralize.ts';
 import type { Change, Preview, Rollout } from './policy-preview.ts';
 
 export type Line = {
@@ -64,9 +65,6 @@ export const formatReport = ({ objects, namespacesWithoutLabels, summary }: Repo
   const notes = unknown === '' ? [] : [`No Namespace object found, treated as unlabeled: ${unknown}`];
   return objects.map(formatObject).join('') + formatLines([...notes, counts.join('; ')]);
 };
-
-const pluralize = (count: number, one: string, several = `${one}s`): string =>
-  `${count} ${count === 1 ? one : several}`;
 
 const formatRestarts = (members: number): string =>
   members === 0 ? 'no member restarts' : `${pluralize(members, 'member')} ${members === 1 ? 'restarts' : 'restart'}`;

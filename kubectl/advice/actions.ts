@@ -22,7 +22,7 @@ export type Subject = {
   /** Set while a volume has not reached `volumeSize`. */
   readonly smallestVolumeSize?: string | undefined;
   readonly state?: State | undefined;
-  /** Whether a majority of members have lost their data, in which case bringing nodes back cannot restore quorum. */
+  /** Whether most members, or all that have a problem, have lost their data. Bringing nodes back does not help then. */
   readonly mostLostData?: boolean | undefined;
   readonly isOnlyMember?: boolean | undefined;
   readonly member?: string | undefined;

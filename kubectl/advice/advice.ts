@@ -1,7 +1,7 @@
 /** Looks up the meaning of a reason and its remedy for the affected object. */
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import type { Action, ActionBuilder, Kubectl, Subject } from './actions.ts';
+import { type Action, type ActionBuilder, editField, type Kubectl, type Subject } from './actions.ts';
 import { REMEDIES, type RemedyDefinition } from './remedies.ts';
 
 export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
@@ -17,17 +17,21 @@ const CROSSPLANE_REASONS: Readonly<Record<string, { readonly description: string
       ],
     },
     ReconcileError: {
-      description: 'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. The members keep running.',
-      suggest: (_, kubectl) => [
-        {
-          purpose: 'check that the composition function is healthy',
-          command: kubectl('get functions.pkg.crossplane.io', null),
-        },
-        {
-          purpose: 'check the Crossplane logs',
-          command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
-        },
-      ],
+      description:
+        'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. Existing members keep running.',
+      suggest: (subject, kubectl) =>
+        subject.details?.rejectedByFunction === true
+          ? editField('what the message names')(subject, kubectl)
+          : [
+              {
+                purpose: 'check that the composition function is healthy',
+                command: kubectl('get functions.pkg.crossplane.io', null),
+              },
+              {
+                purpose: 'check the Crossplane logs',
+                command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
+              },
+            ],
     },
   };
 

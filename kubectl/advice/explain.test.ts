@@ -109,7 +109,59 @@ describe('explain', () => {
     assert.equal(harness.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason, 'VolumeLost');
     assert.deepEqual([found.state, found.waitsFor?.reason], ['NotServing', 'QuorumLost']);
     assert.equal(found.consents.length, 1);
-    assert.doesNotMatch(explanationText(page, found), /resolve automatically/);
+    assert.doesNotMatch(explanationText(page, found), /resolve automatically|get nodes/);
+    harness.close();
+  });
+
+  it('does not blame nodes if a volume is lost while another member is being replaced', async () => {
+    const harness = await bootstrapped();
+    const loseVolume = (ordinal: number): void => {
+      const { name } = harness.podOf(ordinal).metadata;
+      harness.remove(resources.persistentvolumeclaims, name);
+      harness.remove(resources.pods, name);
+    };
+    harness.kubelet.makeUnschedulable(/demo-0/);
+    loseVolume(0);
+    await harness.advance(20_000);
+    harness.kubelet.makeUnschedulable(undefined);
+    loseVolume(2);
+    await harness.advance(90_000);
+    const found = await explain(harness);
+    assert.equal(found.waitsFor?.reason, 'QuorumLost');
+    assert.deepEqual(commands(found), ['kubectl etcd recover demo -n team-a']);
+    harness.close();
+  });
+
+  it('points to the volumes and the way back if they do not grow, and says what the duration refers to', async () => {
+    const harness = await bootstrapped();
+    harness.change(resources.persistentvolumeclaims, harness.podOf(0).metadata.name, ({ status }) =>
+      Object.assign(status ?? {}, { capacity: { storage: '1Gi' } }),
+    );
+    harness.edit({ storage: { size: '2Gi' } });
+    await harness.advance(440_000);
+    const text = explanationText(page, await explain(harness));
+    assert.match(text, /VolumeNotGrown \(Stalled=True for 2 min\)/);
+    assert.match(text, /kubectl describe pvc .*set storage\.size back to 1Gi/s);
+    assert.doesNotMatch(text, /describe pod/);
+    harness.close();
+  });
+
+  it('points to the spec if a function rejects it, and to the function if that is unreachable', async () => {
+    const harness = createHarness();
+    harness.crossplane.stop();
+    harness.apply({});
+    const advice = async (message: string): Promise<string> => {
+      const conditions = [{ type: 'Synced', status: 'False', reason: 'ReconcileError', message }];
+      harness.change(resources.etcdclusters, 'demo', (cluster) => Object.assign(cluster, { status: { conditions } }));
+      return commands(await explain(harness)).join();
+    };
+    assert.equal(
+      await advice(
+        'cannot compose resources: pipeline step "policy" returned a fatal result: spec.affinity is too large',
+      ),
+      'kubectl edit etcdcluster demo -n team-a',
+    );
+    assert.match(await advice('cannot compose resources: cannot run pipeline step "policy"'), /get functions/);
     harness.close();
   });
 

@@ -159,7 +159,9 @@ const collectRemedies = (
   const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
   // During an upgrade the status lists both versions, as in 3.5.35-3.6.16.
   const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
-  const mostLostData = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length * 2 > members.length;
+  const lost = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length;
+  // A member that was already being replaced has no problem of its own, so the others can be fewer than a majority.
+  const mostLostData = lost * 2 > members.length || (lost > 0 && lost === troubles.length);
   const about = {
     cluster: name,
     state,

@@ -3,8 +3,9 @@ import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
+import { pluralize } from '../../api/pluralize.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { type Details, quorumDetails } from './details.ts';
+import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
 
 /** From worst to best. */
 export const STATES = [
@@ -35,7 +36,10 @@ export type ExitCode = 0 | 1 | 2 | 3 | 4;
 export type Cause = {
   readonly reason: string;
   readonly message: string;
+  /** When `condition` got its status. Kubernetes does not record when the reason changed, which may have been later. */
   readonly since?: string;
+  /** The condition that reports this cause, such as `Degraded=True`. */
+  readonly condition?: string;
   readonly details?: Details;
 };
 
@@ -66,6 +70,7 @@ export type ClusterHealth = {
 export const causeOf = (condition: Condition): Cause => ({
   reason: condition.reason,
   message: condition.message ?? '',
+  condition: `${condition.type}=${condition.status}`,
   ...omitUndefined({ since: condition.lastTransitionTime, details: condition.details }),
 });
 
@@ -91,7 +96,9 @@ const SPEC_CHANGED = {
  */
 export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
   // The EtcdCluster's Ready condition comes from Crossplane, which only counts ready objects.
-  const copied = (etcdCluster?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
+  const copied = (etcdCluster?.status?.conditions ?? [])
+    .filter(({ type }) => type !== 'Ready')
+    .map((one) => ({ ...one, details: crossplaneDetails(one) }));
   const own = (quorum?.status?.conditions ?? [])
     .filter(({ type }) => type !== 'Synced')
     .map((one) => ({ ...one, details: quorum && quorumDetails(quorum, one) }));
@@ -193,7 +200,7 @@ const describeServing = (input: HealthInput): string => {
   }
   return wanted === undefined
     ? activity
-    : `${activity}: ${Number(serving) - unreported.length} of ${wanted} members${faultToleranceText(input)}`;
+    : `${activity}: ${Number(serving) - unreported.length} of ${pluralize(Number(wanted), 'member')}${faultToleranceText(input)}`;
 };
 
 type Assessment = { readonly state: State; readonly summary: string; readonly cause?: Cause | undefined };

@@ -36,3 +36,6 @@ export const splitMessage = (message: string): { readonly facts: string[]; reado
   }
   return { facts, recoveries };
 };
+
+/** Matches the RFC 3339 timestamps in a message. */
+export const TIMESTAMP = /\b(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.\d+)?Z/g;

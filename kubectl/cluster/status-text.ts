@@ -44,11 +44,17 @@ export const STATE_LABELS: Readonly<Record<State, string>> = {
 };
 
 /** Formats a cause as one sentence. */
-export const formatCause = (now: number, { reason, message, since: time }: Cause, where = ''): string =>
-  `${reason}${formatAgeSuffix(now, time)}${where}: ${withRelativeTimes(now, message)}`;
+export const formatCause = (now: number, cause: Cause, where = ''): string =>
+  `${cause.reason}${formatConditionAge(now, cause)}${where}: ${withRelativeTimes(now, cause.message)}`;
 
-export const formatAgeSuffix = (now: number, time: string | undefined): string =>
-  time === undefined || now - Date.parse(time) < 1_000 ? '' : `, for ${since(now, time)}`;
+const formatAge = (now: number, time: string | undefined): string | undefined =>
+  now - Date.parse(time ?? '') >= 1_000 ? since(now, time) : undefined;
+
+/** Such as ` (Degraded=True for 5 min)`. It names the condition, because the age of the reason is unknown. */
+export const formatConditionAge = (now: number, { condition, since: time }: Cause): string => {
+  const age = formatAge(now, time);
+  return age === undefined || condition === undefined ? '' : ` (${condition} for ${age})`;
+};
 
 const formatExpiry = (now: number, time: string): string => {
   const left = since(Date.parse(time), new Date(now).toISOString());
@@ -96,9 +102,13 @@ const problemsText = (page: Page, status: ClusterStatus, now: number): string[] 
 };
 
 /** Such as `AddMember demo-2 (joining), for 4 s`. */
-export const formatChange = ({ kind, target, step, since: begun }: Change, now: number): string =>
-  [kind, ...(target === undefined ? [] : [target]), ...(step === undefined ? [] : [`(${step})`])].join(' ') +
-  formatAgeSuffix(now, begun);
+export const formatChange = ({ kind, target, step, since: begun }: Change, now: number): string => {
+  const what = [kind, ...(target === undefined ? [] : [target]), ...(step === undefined ? [] : [`(${step})`])].join(
+    ' ',
+  );
+  const age = formatAge(now, begun);
+  return age === undefined ? what : `${what}, for ${age}`;
+};
 
 const changeText = (page: Page, { change }: ClusterStatus, now: number): string[] =>
   change === undefined ? [] : labelled(page, 'Change', [formatChange(change, now)]);
@@ -150,7 +160,7 @@ export const reasonText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'wa
   if (waitsFor === undefined) return [];
   const now = Date.parse(at);
   const facts = splitMessage(waitsFor.message).facts.map((fact) => withRelativeTimes(now, fact));
-  return labelled(page, 'Reason', [`${waitsFor.reason}${formatAgeSuffix(now, waitsFor.since)}`, ...facts]);
+  return labelled(page, 'Reason', [`${waitsFor.reason}${formatConditionAge(now, waitsFor)}`, ...facts]);
 };
 
 export const remarksText = (page: Page, remarks: readonly Cause[]): string[] =>

@@ -143,6 +143,14 @@ describe('kubectl etcd check', () => {
     ]);
   });
 
+  it('suggests installing the operator only if it is not installed', () => {
+    const text = (observed: ObservedPrerequisites): string =>
+      checkText({ width: 200, colours: false }, runChecks(observed, undefined));
+    assert.match(text(prerequisites), /Next +the operator is already installed/);
+    const served = known(new Set(['apiextensions.crossplane.io/v2']));
+    assert.match(text({ ...prerequisites, served }), /Next +install the operator/);
+  });
+
   it('checks only the prerequisites before the installation', () => {
     const served = known(new Set(['apiextensions.crossplane.io/v2']));
     const early = runChecks({ ...prerequisites, served }, undefined);

@@ -2,7 +2,9 @@
  * Builds the result of `check`: whether this Kubernetes cluster can run the operator, and whether it is installed
  * correctly.
  */
+
 import { API_VERSION } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { RUNTIME, RUNTIME_PODS, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { runtimeProblem } from '../../advice/explain.ts';
 import type { ExitCode } from '../../cluster/health.ts';
@@ -29,6 +31,8 @@ export type InstallationCheck = {
   readonly kind: 'InstallationCheck';
   readonly at: string;
   readonly beforeInstall: boolean;
+  /** Whether the API server serves the operator's resources. Absent if unknown. */
+  readonly installed?: boolean;
   /** The worst of all results. */
   readonly result: Result;
   readonly groups: readonly CheckGroup[];
@@ -307,6 +311,7 @@ export const runChecks = (
     kind: 'InstallationCheck',
     at: new Date(prerequisites.now).toISOString(),
     beforeInstall: operator === undefined,
+    ...omitUndefined({ installed: ifKnown(prerequisites.served)?.has(API_VERSION) }),
     result: WORST_FIRST.find((one) => results.has(one)) ?? 'Unknown',
     groups,
   };

@@ -49,6 +49,11 @@ const checkLines = (page: Page, { name, result, says, todo }: Check): string[] =
   ];
 };
 
+const nextStep = ({ installed, result }: InstallationCheck): string =>
+  installed === true
+    ? 'the operator is already installed. To check it too, omit --before-install'
+    : `${result === 'Bad' ? 'fix the failed checks, then ' : ''}install the operator: docs/getting-started/installation.md`;
+
 export const checkText = (page: Page, report: InstallationCheck): string =>
   sections(
     [colourize(page, TONES[report.result], headline(report))],
@@ -56,5 +61,5 @@ export const checkText = (page: Page, report: InstallationCheck): string =>
       colourize(page, 'bold', name),
       ...checks.flatMap((check) => checkLines(page, check)),
     ]),
-    report.beforeInstall ? labelled(page, 'Next', ['install the operator: docs/getting-started/installation.md']) : [],
+    report.beforeInstall ? labelled(page, 'Next', [nextStep(report)]) : [],
   );

@@ -4,6 +4,7 @@ import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -42,8 +43,6 @@ export const defragTask = (
   ...omitUndefined({ reclaimedBytes }),
 });
 
-const membersText = (count: number): string => `${count} member${count === 1 ? '' : 's'}`;
-
 export const defragProgress = (namespace: string, { metadata, status = {} }: EtcdDefrag): DefragTask => {
   const name = metadata.name ?? '';
   const { phase, members = [], conditions = [] } = status;
@@ -55,7 +54,7 @@ export const defragProgress = (namespace: string, { metadata, status = {} }: Etc
     const says =
       done === 0
         ? 'No member has enough reclaimable space, so none was defragmented. To defragment anyway, add --all'
-        : `${membersText(done)} defragmented, ${formatBytes(reclaimed)} reclaimed`;
+        : `${pluralize(done, 'member')} defragmented, ${formatBytes(reclaimed)} reclaimed`;
     return defragTask(namespace, name, 'Done', says, reclaimed);
   }
   if (phase === 'Failed') return defragTask(namespace, name, 'Failed', reasonText, reclaimed);

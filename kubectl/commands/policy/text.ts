@@ -1,10 +1,10 @@
 /** Formats the output of `policy`: a compliance summary, then each field with its source. */
+
 import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import { formatCause, notShownText } from '../../cluster/status-text.ts';
 import { type Cell, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import type { ClusterPolicies, EffectiveField, MatchedPolicy } from './model.ts';
-
-const pluralize = (many: number, what: string): string => `${many} ${what}${many === 1 ? '' : 's'}`;
 
 const headline = ({ name, state, fields }: ClusterPolicies): string => {
   const given = fields.filter(({ policy }) => policy !== undefined).length;

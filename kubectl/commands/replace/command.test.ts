@@ -42,6 +42,14 @@ describe('kubectl etcd replace', () => {
     harness.close();
   });
 
+  it('reports that the new member is being added once the old one is gone', async () => {
+    const harness = await withMembers();
+    harness.kubelet.makeUnschedulable(/demo-1/);
+    const { output: printed } = await run(harness, replace, 'demo-1', () => 'demo-1');
+    assert.match(printed.trim().split('\n').at(-1) ?? '', /^Adding the new demo-1\./);
+    harness.close();
+  });
+
   it('refuses if quorum would be lost, including when a member fails during the prompt', async () => {
     const harness = await withMembers();
     const before = incarnations(harness);

@@ -170,12 +170,14 @@ export const followReplacement = (
     return { ...buildReport(ref, 'Done', says), ...rest };
   }
   const problemText = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
-  const says = isNew
+  // The steps are not numbered, because a short one can pass between two polls.
+  const isAdding = isNew || (operation?.target === name && operation.kind === 'AddMember');
+  const says = isAdding
     ? phase === 'Learner'
-      ? `Step 3 of 3: the new ${name} is replicating the data from the others.${problemText}`
-      : `Step 2 of 3: creating the new ${name}.${problemText}`
+      ? `The new ${name} is replicating the data from the others.${problemText}`
+      : `Adding the new ${name}.${problemText}`
     : operation?.target === name || member === undefined
-      ? `Step 1 of 3: removing the old ${name} and deleting its volume.`
+      ? `Removing the old ${name} and deleting its volume.`
       : `Waiting for the operator to begin the replacement.${problemText}`;
   return { ...buildReport(ref, 'Running', says), ...rest };
 };

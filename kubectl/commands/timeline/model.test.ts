@@ -34,6 +34,11 @@ const lines = (
 };
 
 describe('the timeline', () => {
+  it('shows one line for an event that the operator emits for each volume', () => {
+    const events = [1, 2, 3].map((ms) => event('VolumesRetained', `until 2026-01-04T03:00:00.00${ms}Z`, '03:00:00'));
+    assert.equal(lines(events).length, 1);
+  });
+
   it('merges the start and end of a change into one line, even if Kubernetes aggregated repeated events', () => {
     const events = [
       event('Replacing', 'ReplaceMember demo-1: its volume is gone', '03:00:00'),

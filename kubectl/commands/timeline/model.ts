@@ -12,6 +12,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
 import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
+import { TIMESTAMP } from '../../cluster/message.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -239,6 +240,35 @@ const editEntries = ({ metadata }: EtcdCluster): Entry[] =>
         ];
   });
 
+export const isReason = (what: string): boolean => Object.hasOwn(REASONS, what);
+
+/** The operator emits some events once per volume, within moments and with messages that differ only in a timestamp. */
+const MERGE_WINDOW_MS = 60_000;
+
+/** Expects the oldest entry first. A merged entry has the time of the first occurrence and the message of the last. */
+export const mergeRepeats = (entries: readonly Entry[]): Entry[] => {
+  const merged: Entry[] = [];
+  const positions = new Map<string, number>();
+  for (const entry of entries) {
+    const key = JSON.stringify([entry.what, entry.isTrouble, entry.why?.replaceAll(TIMESTAMP, '')]);
+    const position = positions.get(key) ?? merged.length;
+    const earlier = isReason(entry.what) ? merged[position] : undefined;
+    const earlierEnd = earlier?.until ?? earlier?.at ?? '';
+    if (earlier !== undefined && Date.parse(entry.at) - Date.parse(earlierEnd) <= MERGE_WINDOW_MS) {
+      const end = entry.until ?? entry.at;
+      merged[position] = {
+        ...entry,
+        at: earlier.at,
+        until: Date.parse(end) > Date.parse(earlierEnd) ? end : earlierEnd,
+      };
+    } else {
+      positions.set(key, merged.length);
+      merged.push(entry);
+    }
+  }
+  return merged;
+};
+
 export const buildTimeline = (
   observed: ObservedCluster,
   events: Read<readonly Event[]>,
@@ -269,9 +299,9 @@ export const buildTimeline = (
     namespace: observed.namespace,
     at: new Date(observed.now).toISOString(),
     ...omitUndefined({ changesSince: first?.since }),
-    entries: entries
-      .filter(({ at, until = at }) => Date.parse(until) >= from)
-      .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    entries: mergeRepeats(entries.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at))).filter(
+      ({ at, until = at }) => Date.parse(until) >= from,
+    ),
     notShown: missingIn([observed.etcdCluster, observed.quorum, observed.snapshots, events]),
   };
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { known } from '../../cluster/observed.ts';
-import type { Entry } from '../timeline/model.ts';
+import { type Entry, mergeRepeats } from '../timeline/model.ts';
 import { buildPageTimeline, toolName, toPageEvents } from './events.ts';
 
 const time = (second: number): string => new Date(Date.parse('2026-01-01T00:00:00Z') + second * 1_000).toISOString();
@@ -24,7 +24,7 @@ test('titles reasons and operations in words, newest first, and leaves other tit
 
 test('merges events that differ only in a timestamp, and keeps the latest message', () => {
   const retained = (second: number): Entry => entry(second, 'VolumesRetained', `until ${time(second + 3_600.25)}`);
-  const events = toPageEvents([retained(0), entry(1, 'Deleting', 'x'), retained(1), retained(2)], []);
+  const events = toPageEvents(mergeRepeats([retained(0), entry(1, 'Deleting', 'x'), retained(1), retained(2)]), []);
   assert.deepEqual(
     events.map(({ at, detail, durationMs }) => [at, detail, durationMs]),
     [
@@ -41,7 +41,7 @@ test('does not merge different members, separate incidents or operations', () =>
     [entry(0, 'AddMember demo-1', 'abandoned'), entry(5, 'AddMember demo-1', 'abandoned')],
   ];
   assert.deepEqual(
-    pairs.map((pair) => toPageEvents(pair, []).length),
+    pairs.map((pair) => mergeRepeats(pair).length),
     [2, 2, 2],
   );
 });

@@ -1,11 +1,10 @@
-/** Adapts the entries of `kubectl etcd timeline` for the page: readable titles, tool names, and repeated events merged. */
+/** Adapts the entries of `kubectl etcd timeline` for the page: readable titles and tool names. */
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.js';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { REASONS } from '../../../api/reasons.ts';
 import { ifKnown, known, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
-import { buildTimeline, type Entry } from '../timeline/model.ts';
-import { formatTimestamps, reasonTitle, TIMESTAMP } from './words.ts';
+import { buildTimeline, type Entry, isReason } from '../timeline/model.ts';
+import { formatTimestamps, reasonTitle } from './words.ts';
 
 export type PageEvent = {
   readonly at: string;
@@ -57,35 +56,6 @@ const specEdits = ({ manager, time, subresource, fieldsV1 }: ManagedFieldsEntry)
   ];
 };
 
-const isReason = (what: string): boolean => Object.hasOwn(REASONS, what);
-
-/** The operator emits some events once per volume, within moments and with messages that differ only in a timestamp. */
-const MERGE_WINDOW_MS = 60_000;
-
-/** Expects the oldest entry first. A merged entry has the time of the first occurrence and the message of the last. */
-const mergeRepeats = (entries: readonly Entry[]): Entry[] => {
-  const merged: Entry[] = [];
-  const positions = new Map<string, number>();
-  for (const entry of entries) {
-    const key = JSON.stringify([entry.what, entry.isTrouble, entry.why?.replaceAll(TIMESTAMP, '')]);
-    const position = positions.get(key) ?? merged.length;
-    const earlier = isReason(entry.what) ? merged[position] : undefined;
-    const earlierEnd = earlier?.until ?? earlier?.at ?? '';
-    if (earlier !== undefined && Date.parse(entry.at) - Date.parse(earlierEnd) <= MERGE_WINDOW_MS) {
-      const end = entry.until ?? entry.at;
-      merged[position] = {
-        ...entry,
-        at: earlier.at,
-        until: Date.parse(end) > Date.parse(earlierEnd) ? end : earlierEnd,
-      };
-    } else {
-      positions.set(key, merged.length);
-      merged.push(entry);
-    }
-  }
-  return merged;
-};
-
 /** An operation kind of several words, such as the start of `AddMember demo-1`. */
 const OPERATION_KIND = /^(?:[A-Z][a-z]+){2,}(?= \S+$|$)/;
 
@@ -105,7 +75,7 @@ const toPageEvent = ({ at, until, what, why, isTrouble }: Entry): PageEvent => {
 
 /** Expects the oldest entry first, and returns the newest event first. */
 export const toPageEvents = (entries: readonly Entry[], managedFields: readonly ManagedFieldsEntry[]): PageEvent[] =>
-  [...managedFields.flatMap(specEdits), ...mergeRepeats(entries).map(toPageEvent)]
+  [...managedFields.flatMap(specEdits), ...entries.map(toPageEvent)]
     .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at))
     .toReversed();
 

@@ -1,10 +1,12 @@
 /** The page's cluster list: the state shown for each cluster, the order, the summary and the filter. */
+
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { State } from '../../cluster/health.ts';
 import type { ClusterOverview, ClusterStatusList } from '../../cluster/overview.ts';
 import { STATE_LABELS } from '../../cluster/status-text.ts';
-import { pluralize, reasonTitle } from './words.ts';
+import { reasonTitle } from './words.ts';
 
 /** `status` reports a new cluster as not serving, which scripts rely on. Only the page distinguishes it from an outage. */
 export type DisplayState = State | 'Creating';

@@ -99,9 +99,10 @@ const suggestBackupActions = (
 };
 
 /** Reads the EtcdMembers, because a policy may have set the size. Members of `cozystack/etcd-operator` have no template. */
-const smallestVolume = ({ members }: ObservedCluster): DataVolume | undefined => {
+const smallestVolume = ({ members, quorum }: ObservedCluster): DataVolume | undefined => {
   const sizes = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
     const size =
+      ifKnown(quorum)?.status?.smallestVolumeSize ??
       volumeClaimTemplate?.spec.resources?.requests?.storage ??
       template?.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
     return quantityToNumber(size ?? '') ?? [];

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pluralize } from '../../../api/pluralize.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { project } from '../../../scripts/release/names.ts';
-import { DOCS_BASE_URL, formatPercent, formatTimestamps, linkDocs, pluralize, reasonTitle } from './words.ts';
+import { DOCS_BASE_URL, formatPercent, formatTimestamps, linkDocs, reasonTitle } from './words.ts';
 
 test('writes reasons as words', () => {
   assert.deepEqual(

@@ -1,4 +1,5 @@
 /** Formats reasons, timestamps, counts and documentation links for the page. */
+import { TIMESTAMP } from '../../cluster/message.ts';
 
 /** Documentation paths are relative to this URL, as in the runbook links of the alerts. */
 export const DOCS_BASE_URL = 'https://github.com/etcd-operator/etcd-operator/blob/main/';
@@ -47,13 +48,8 @@ export const reasonTitle = (reason: string): string => {
   return words.startsWith('etcd ') ? words : capitalize(words);
 };
 
-export const TIMESTAMP = /\b(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.\d+)?Z/g;
-
 /** Rewrites each RFC 3339 timestamp in a message as `2026-01-01 12:00:00 UTC`, without fractions of a second. */
 export const formatTimestamps = (text: string): string => text.replaceAll(TIMESTAMP, '$1 $2 UTC');
-
-export const pluralize = (count: number, noun: string): string =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Rounds down, like sizes, so that a database below its limit never shows 100%. Undefined if the total is zero. */
 export const formatPercent = (part: number, total: number): string | undefined => {

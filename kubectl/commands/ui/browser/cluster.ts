@@ -1,18 +1,20 @@
 /** One cluster's page: its state and the suggested actions first, then the details. */
+
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { formatBytes } from '../../../../api/bytes.ts';
+import { pluralize } from '../../../../api/pluralize.ts';
 import { WATCH_PURPOSE } from '../../../advice/actions.ts';
 import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
-import { formatAgeSuffix, formatChange, memberStateLabel } from '../../../cluster/status-text.ts';
+import { formatChange, formatConditionAge, memberStateLabel } from '../../../cluster/status-text.ts';
 import { ago, duration, formatRelative, withRelativeTimes } from '../../../util/terminal.ts';
 import { isUsable, type SnapshotInfo } from '../../snapshot/model.ts';
 import { formatProof, PHASE_LABELS } from '../../snapshot/text.ts';
 import type { PageEvent } from '../events.ts';
 import type { DiskLatency, MemberMetrics } from '../metrics.ts';
 import type { ClusterPage } from '../model.ts';
-import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
+import { formatTimestamps, reasonTitle } from '../words.ts';
 import {
   clusterStateLabel,
   command,
@@ -30,8 +32,8 @@ const NO_VALUE = '–';
 
 const formatMessage = (message: string, now: number): string => formatTimestamps(withRelativeTimes(now, message));
 
-const formatCause = ({ reason, message, since }: Cause, now: number): string =>
-  `${reasonTitle(reason)}${formatAgeSuffix(now, since)}: ${formatMessage(message, now)}`;
+const formatCause = (cause: Cause, now: number): string =>
+  `${reasonTitle(cause.reason)}${formatConditionAge(now, cause)}: ${formatMessage(cause.message, now)}`;
 
 const diagnosisSection = (
   { explanation, editRevertedBy, status: { change } }: ClusterPage,
@@ -47,7 +49,7 @@ const diagnosisSection = (
     ${
       waitsFor === undefined
         ? nothing
-        : html`<h2>${reasonTitle(waitsFor.reason)}${formatAgeSuffix(now, waitsFor.since)} <code class="tag">${waitsFor.reason}</code></h2>
+        : html`<h2>${reasonTitle(waitsFor.reason)}${formatConditionAge(now, waitsFor)} <code class="tag">${waitsFor.reason}</code></h2>
             ${splitMessage(headline).facts.map((fact) => html`<p>${formatMessage(fact, now)}</p>`)}`
     }
     ${otherProblems.map((problem) => html`<p><strong>${problem.member}</strong> ${formatCause(problem, now)}</p>`)}

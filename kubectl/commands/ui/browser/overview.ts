@@ -1,7 +1,9 @@
 /** The cluster list and its filter. */
+
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { repeat } from 'lit-html/directives/repeat.js';
+import { pluralize } from '../../../../api/pluralize.ts';
 import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import {
@@ -15,7 +17,7 @@ import {
   STATE_GROUPS,
   summarize,
 } from '../list.ts';
-import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
+import { formatTimestamps, reasonTitle } from '../words.ts';
 import { clusterStateLabel, notShownSection, type Renderable } from './components.ts';
 
 export type LinkTo = (namespace: string, name: string) => string;
