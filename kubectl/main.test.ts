@@ -160,7 +160,7 @@ describe('kubectl-etcd', () => {
     const kubectl = join(directory, 'kubectl');
     await writeFile(kubectl, '#!/bin/sh\ncat\n', { mode: 0o755 });
     const etcdCluster = {
-      apiVersion: 'v1',
+      apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
       kind: 'EtcdCluster',
       metadata: { name: 'new' },
       spec: { version: '3.6.16' },
