@@ -542,8 +542,10 @@ spec:
                         Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased,
                         except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
                       x-kubernetes-validations:
-                        - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                          message: spec.storage.size must be > 0; set the capacity of one member, such as 8Gi
+                        - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('0')) > 0
+                          message: >-
+                            spec.storage.size must be > 0 and a quantity; set the capacity of one member, such as 8Gi
+                            or 8G, not 8GB
                     medium:
                       type: string
                       default: ""
@@ -598,7 +600,10 @@ spec:
                         maxLength: 32
                         minimum: 0
                         pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                        description: A quantity such as 500m or 1Gi.
+                        description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
+                        x-kubernetes-validations:
+                          - rule: type(self) != string || !self.endsWith('B')
+                            message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
                     limits:
                       type: object
                       maxProperties: 16
@@ -610,7 +615,10 @@ spec:
                         maxLength: 32
                         minimum: 0
                         pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                        description: A quantity such as 500m or 1Gi.
+                        description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
+                        x-kubernetes-validations:
+                          - rule: type(self) != string || !self.endsWith('B')
+                            message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
                 helperPods:
                   type: object
                   description: >-
@@ -640,7 +648,10 @@ spec:
                             maxLength: 32
                             minimum: 0
                             pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                            description: A quantity such as 500m or 1Gi.
+                            description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
+                            x-kubernetes-validations:
+                              - rule: type(self) != string || !self.endsWith('B')
+                                message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
                         limits:
                           type: object
                           maxProperties: 16
@@ -650,7 +661,10 @@ spec:
                             maxLength: 32
                             minimum: 0
                             pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                            description: A quantity such as 500m or 1Gi.
+                            description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
+                            x-kubernetes-validations:
+                              - rule: type(self) != string || !self.endsWith('B')
+                                message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
                     proofVolume:
                       type: object
                       description: >-
