@@ -36,6 +36,14 @@ spec:
     limits:
       memory: 1Gi
 
+  # The Pods that take, test and restore snapshots. They inherit the members' placement, pull Secrets and metadata.
+  helperPods:
+    resources:
+      limits:
+        memory: 384Mi
+    proofVolume:
+      emptyDir: true
+
   options:
     quotaBackendBytes: 1610612736 # 1.5 GiB: leaves space on the volume for the WAL and for defragmentation
     autoCompactionMode: periodic

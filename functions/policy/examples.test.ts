@@ -113,6 +113,19 @@ test('the table in the guide lists every limit with a matching example', () => {
   );
 });
 
+test('limits on resources and storage also apply to helper Pods', () => {
+  const helperPods = {
+    resources: { requests: { cpu: '4' }, limits: { memory: '8Gi' } },
+    proofVolume: { storageClassName: 'gold', minSize: '1Ti' },
+  };
+  const limits = { storageSize: '20Gi', memory: '4Gi', cpu: 2, storageClasses: ['fast'] };
+  const violations = findViolations(limits, 'EtcdCluster', { now: { helperPods }, was: {}, namespace: 'shop' });
+  assert.deepEqual(
+    violations.map((text) => /(\S+) \(allowed/.exec(text)?.[1]),
+    ['1Ti', '8Gi', '4', 'gold'],
+  );
+});
+
 test('the guide shows the same warning as the API server', () => {
   const change = { now: { priorityClassName: 'high' }, was: {}, namespace: 'shop' };
   const [problem] = findViolations({ priorityClasses: [] }, 'EtcdCluster', change);

@@ -54,6 +54,11 @@ const refused: readonly (readonly [EtcdPolicyPatchTarget, EtcdPolicyPatchOperati
   ['EtcdMember', { op: 'remove', path: '/spec/template/spec/containers/0' }, /the etcd container/],
   ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels' }, /the operator's Pod labels/],
   ['Service', { op: 'replace', path: '/spec/selector', value: {} }, /the Service selector/],
+  ['EtcdMember', { op: 'add', path: '/spec/helperPods', value: {} }, /spec fields other than template/],
+  ['HelperPod', { op: 'add', path: '/spec/hostNetwork', value: true }, /HelperPod: .*spec fields other than affinity/],
+  ['HelperPod', { op: 'add', path: '/spec/containers', value: [] }, /spec fields other than affinity/],
+  ['HelperPod', { op: 'remove', path: '/metadata' }, /anything but labels, annotations and spec/],
+  ['HelperPod', { op: 'add', path: '/metadata/labels/app.kubernetes.io~1name', value: 'etcd' }, /operator's labels/],
 ];
 for (const [target, operation, message] of refused) {
   test(`a patch may not ${operation.op} ${operation.path} of ${target}`, () => {
@@ -76,7 +81,10 @@ test('a new cluster is not created while a patch fails, since the patch may be n
 });
 
 test('existing members are unchanged while a patch fails', () => {
-  const observed = structuredClone(memberOf(pipeline([patching('EtcdMember', runtimeClass)])));
+  const helperPatch = patching('HelperPod', { op: 'add', path: '/spec/priorityClassName', value: 'batch' });
+  const observed = structuredClone(
+    memberOf(pipeline([patching('EtcdMember', runtimeClass), { ...helperPatch, metadata: { name: 'helpers' } }])),
+  );
   const quorum = {
     apiVersion: API_VERSION,
     kind: 'EtcdQuorum',
@@ -89,5 +97,6 @@ test('existing members are unchanged while a patch fails', () => {
     'member-0': { resource: observed as object },
   });
   assert.equal(memberOf(response)?.spec.template.spec.runtimeClassName, 'gvisor');
+  assert.equal(memberOf(response)?.spec.helperTemplate?.spec.priorityClassName, 'batch');
   assert.equal(accepted(response)?.reason, 'PolicyBroken');
 });

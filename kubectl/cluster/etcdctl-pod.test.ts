@@ -112,6 +112,20 @@ describe('the etcdctl Pod for a cluster with authentication', () => {
     assert.equal(pod.metadata?.ownerReferences?.[0]?.uid, 'u1');
   });
 
+  it('omits the default user IDs if the running member has those of the platform', () => {
+    const template = {
+      metadata: {},
+      spec: { containers: [], securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532 } },
+    };
+    const securityContextWith = (securityContext: object) => {
+      const running = member('demo-0-a');
+      const target = targetFor({ ...running, spec: { containers: [], ...running.spec, securityContext } });
+      return buildEtcdctlPod(quorum, target, 'x', { template }).spec?.securityContext;
+    };
+    assert.deepEqual(securityContextWith({ fsGroup: 1000680000 }), { runAsNonRoot: true });
+    assert.deepEqual(securityContextWith(template.spec.securityContext), template.spec.securityContext);
+  });
+
   it('is admitted by the NetworkPolicy and is not labelled as a member', () => {
     const { labels = {} } = pod.metadata ?? {};
     assert.equal(labels['etcd-operator.cozystack.io/snapshot-of'], 'demo');

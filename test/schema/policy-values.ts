@@ -13,6 +13,13 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
     [{}, { size: '1Gi' }, { size: '1500M', storageClassName: 'fast' }, { size: '20Gi', storageClassName: 'slow' }],
   ],
   ['resources', [{ limits: { memory: '1Gi', cpu: 2 } }, { requests: { memory: '128Mi', cpu: '100m' } }]],
+  [
+    'helperPods',
+    [
+      { resources: { limits: { memory: '8Gi', cpu: 4 } } },
+      { proofVolume: { storageClassName: 'slow', minSize: '20Gi' } },
+    ],
+  ],
   ['image', [{ repository: 'quay.io/coreos/etcd' }, { repository: 'evil/etcd' }]],
   ['priorityClassName', ['low', 'system-node-critical']],
   [
