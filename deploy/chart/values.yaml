@@ -2,7 +2,8 @@
 
 # Registry and path of the operator's images, such as registry.example.com/etcd. Defaults to ghcr.io/etcd-operator.
 registry: ""
-# Pull secrets for that registry. They must exist in both the operator's namespace and Crossplane's.
+# Pull secrets for that registry. They must exist in both the operator's namespace and Crossplane's. Backups pull
+# the operator's image in each cluster's namespace, with the EtcdCluster's spec.imagePullSecrets.
 imagePullSecrets: []
 
 # Namespaces whose clusters the controller manages, such as [shop, team-*]. Defaults to all. It creates and repairs no
