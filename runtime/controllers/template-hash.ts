@@ -7,7 +7,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { sortedJson } from '../../api/sorted-json.ts';
 
-const contentHash = (value: unknown): string =>
+export const contentHash = (value: unknown): string =>
   createHash('sha256').update(sortedJson(value)).digest('hex').slice(0, 32);
 
 /**

@@ -134,7 +134,16 @@ export const createBackupHarness = (start: string) => {
   const namespace: {
     /** An injected container, which is an ordinary sidecar. */
     sidecar?: Pick<ContainerStatus, 'name' | 'state'> | undefined;
+    /** The API server's response to the Job controller. Undefined if it admits this Pod. */
+    rejectPod?: ((template: Pod) => string | undefined) | undefined;
+    /** Keeps Pods in ContainerCreating, with this warning from the kubelet. */
+    mountFailure?: string | undefined;
   } = {};
+  const warn = ({ uid }: { readonly uid: string }, reason: string, message: string): void => {
+    const metadata = { name: `${uid}.${now}`, namespace: NAMESPACE };
+    const lastTimestamp = new Date(now).toISOString();
+    store.put(resources.events, { metadata, involvedObject: { uid }, type: 'Warning', reason, message, lastTimestamp });
+  };
   const podsOf = (job: Stored<Job>): Stored<Pod>[] =>
     list(resources.pods).filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === job.metadata.uid);
   /** Applies the Job's failure policy and backoff limit to a terminated Pod, as the Job controller does. */
@@ -151,9 +160,28 @@ export const createBackupHarness = (start: string) => {
     const { name, ownerReferences = [] } = job.metadata;
     const owner = ownerReferences[0]?.name ?? '';
     const proof = job.metadata.annotations?.[ANNOTATIONS.prove] !== undefined;
-    if ((proof ? outcome.proof : outcome.snapshot) === 'hangs') return;
+    const rejection = namespace.rejectPod?.(job.spec?.template ?? {});
+    if (rejection !== undefined) {
+      warn(job.metadata, 'FailedCreate', `Error creating: pods "${name}-${now}" is forbidden: ${rejection}`);
+      return;
+    }
     const live = podsOf(job).find((pod) => !hasTerminated(pod));
-    if (live !== undefined) {
+    const metadata = live?.metadata ?? {
+      name: `${name}-${podsOf(job).length}`,
+      namespace: NAMESPACE,
+      labels: { 'batch.kubernetes.io/controller-uid': job.metadata.uid },
+      ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: job.metadata.uid, controller: true }],
+    };
+    if (namespace.mountFailure !== undefined) {
+      const pending = live ?? store.put(resources.pods, { metadata, status: { phase: 'Pending' } } as never);
+      warn(pending.metadata, 'FailedMount', namespace.mountFailure);
+      return;
+    }
+    if ((proof ? outcome.proof : outcome.snapshot) === 'hangs') {
+      if (live === undefined) store.put(resources.pods, { metadata, status: { phase: 'Running' } } as never);
+      return;
+    }
+    if (live?.status?.containerStatuses !== undefined) {
       if (live.spec?.activeDeadlineSeconds === undefined) return;
       const stopped = { ...live, status: { ...live.status, phase: 'Failed', reason: 'DeadlineExceeded' } };
       store.put(resources.pods, stopped as never);
@@ -191,12 +219,7 @@ export const createBackupHarness = (start: string) => {
     const { running, waiting } = sidecar?.state ?? {};
     const ended = report.done && sidecar === undefined ? 'Succeeded' : 'Failed';
     const pod = {
-      metadata: {
-        name: `${name}-${podsOf(job).length}`,
-        namespace: NAMESPACE,
-        labels: { 'batch.kubernetes.io/controller-uid': job.metadata.uid },
-        ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: job.metadata.uid, controller: true }],
-      },
+      metadata,
       status: {
         phase: waiting !== undefined ? 'Pending' : running !== undefined ? 'Running' : ended,
         containerStatuses: [agent, sidecar ?? []].flat().toSorted((a, b) => a.name.localeCompare(b.name)),
@@ -259,7 +282,11 @@ export const createBackupHarness = (start: string) => {
         finalizers: [MEMBER_FINALIZER],
         ownerReferences: ownerReferences.map((owner) => ({ ...owner, blockOwnerDeletion: true })),
       },
-      spec: { clusterName: CLUSTER, storage: { medium: 'Memory', retention: 'Delete' } },
+      spec: {
+        clusterName: CLUSTER,
+        storage: { medium: 'Memory', retention: 'Delete' },
+        template: { metadata: {}, spec: { containers: [] } },
+      },
     } as never);
     const schedule = store.get({ resource: scheduleKind, namespace: NAMESPACE, name: 'backup' });
     assert.ok(schedule !== undefined);

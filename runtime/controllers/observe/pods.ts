@@ -6,9 +6,10 @@ import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
 import { probeMember } from './etcd-status.ts';
+import { unschedulable } from './helper-pods.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { observeNodeByName } from './nodes.ts';
-import { observedSeed, podPhase } from './seed-pods.ts';
+import { observeSeed, podPhase } from './seed-pods.ts';
 
 /** Whether the client Service routes to this Pod. */
 export const isServing = ({ metadata, status }: Stored<Pod>): boolean =>
@@ -62,12 +63,6 @@ const readTrust = (annotations: Readonly<Record<string, string>> = {}): Observed
   return client === undefined && peer === undefined ? undefined : { client, peer };
 };
 
-/** Returns the scheduler's message if the Pod is unschedulable. */
-export const unschedulable = ({ status }: Stored<Pod>): string | undefined => {
-  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  return scheduled?.status === 'False' ? (scheduled.message ?? scheduled.reason) : undefined;
-};
-
 export const observedPod = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -118,7 +113,7 @@ export const observedPod = async (
     verifiedContainer: metadata.annotations?.[ANNOTATIONS.verifiedContainer],
     container,
     unreadyOther: unreadyOther(pod),
-    seed: observedSeed(pod),
+    seed: await observeSeed(ctx, pod, signal),
     ...member,
   };
 };

@@ -4,14 +4,24 @@ import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts
 import type { ObservedPod, ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { containerStatus, type OwnContainers, ownPhase, relevantContainers } from './helper-pods.ts';
+import {
+  containerStatus,
+  fetchSetupProblem,
+  type OwnContainers,
+  ownPhase,
+  relevantContainers,
+  type SetupContext,
+} from './helper-pods.ts';
 
-export const SEED_CONTAINERS: OwnContainers = {
+const SEED_CONTAINERS: OwnContainers = {
   init: ['copy', 'survivor', 'save', 'fetch', 'unpack', 'opened', 'check', 'restore', PLACE_STEP],
   main: 'report',
 };
 
 const isSeed = ({ metadata }: Pod): boolean => metadata?.labels?.[LABELS.role] === SEED_ROLE;
+
+const ownContainers = (pod: Pod): OwnContainers =>
+  isSeed(pod) ? SEED_CONTAINERS : { ...SEED_CONTAINERS, main: CONTAINER };
 
 /** A seed Pod has finished when its last step has, even if an injected sidecar keeps running. */
 export const podPhase = (pod: Pod): ObservedPod['phase'] =>
@@ -29,7 +39,7 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
   const { metadata, spec, status } = pod;
   // An in-memory member that starts from a snapshot runs these steps in its own Pod.
   if (!isSeed(pod) && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
-  const steps = relevantContainers(pod, isSeed(pod) ? SEED_CONTAINERS : { ...SEED_CONTAINERS, main: CONTAINER });
+  const steps = relevantContainers(pod, ownContainers(pod));
   const problems = steps.flatMap(({ name, image, state, lastState }) => {
     const terminated = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
     if (terminated !== undefined && terminated.exitCode !== 0) {
@@ -52,4 +62,15 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
     problem: problems[0] ?? status?.message,
     createdFrom: metadata.annotations?.[ANNOTATIONS.restoring],
   };
+};
+
+/** Like {@link observedSeed}, but also reports what keeps the first step from starting. */
+export const observeSeed = async (
+  ctx: SetupContext,
+  pod: Stored<Pod>,
+  signal: AbortSignal,
+): Promise<ObservedSeed | undefined> => {
+  const seed = observedSeed(pod);
+  if (seed === undefined || seed.problem !== undefined) return seed;
+  return { ...seed, problem: await fetchSetupProblem(ctx, pod, ownContainers(pod), signal) };
 };

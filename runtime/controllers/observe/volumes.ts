@@ -2,15 +2,16 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedPodNameFor } from '../../../api/names.ts';
 import type { ObservedPod, ObservedQuorum, ObservedVolume } from '../../core/cluster/observed.ts';
-import { resources, type Stored } from '../../ports/kube.ts';
+import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
 import { observeVolumeNode } from './nodes.ts';
+import { fetchLatestWarning } from './warnings.ts';
 
 /** How long a volume may be pending before the controller checks for a cause, because provisioning takes a moment. */
 const PROVISIONING_GRACE_MS = 4_000;
 
-/** Fetches the provisioner's latest warning. It is available only in Events, which the controller does not watch. */
+/** Fetches the provisioner's latest warning. */
 const fetchProvisioningWarning = async (
   ctx: ControllerContext,
   { metadata, status }: Stored<PersistentVolumeClaim>,
@@ -18,14 +19,7 @@ const fetchProvisioningWarning = async (
 ): Promise<string | undefined> => {
   const age = ctx.clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
   if (status?.phase === 'Bound' || age < PROVISIONING_GRACE_MS) return undefined;
-  const { namespace, uid } = metadata;
-  const { items } = await ctx.kube
-    .list(resources.events, { namespace, fieldSelector: `involvedObject.uid=${uid}`, signal })
-    .catch(() => ({ items: [] }));
-  const warnings = items
-    .filter(({ type }) => type === 'Warning')
-    .toSorted((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''));
-  return warnings.at(-1)?.message;
+  return fetchLatestWarning(ctx.kube, metadata, signal);
 };
 
 /** Whether the volume's node must be looked up, because the Pod is not scheduled or its node will not come back. */

@@ -10,9 +10,9 @@ import { resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ControllerContext, clusterKey } from '../context.ts';
+import { unschedulable } from '../observe/helper-pods.ts';
 import { observeNodeByName } from '../observe/nodes.ts';
-import { unschedulable } from '../observe/pods.ts';
-import { observedSeed } from '../observe/seed-pods.ts';
+import { observeSeed } from '../observe/seed-pods.ts';
 import { patchStatus } from '../status-patch.ts';
 
 export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
@@ -27,6 +27,7 @@ export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 
 };
 
 const RETRY_MS = 200;
+const PENDING_RECHECK_MS = 10_000;
 
 const updateRestoreStatus = async (
   ctx: RestoreContext,
@@ -60,8 +61,12 @@ const updateRestoreStatus = async (
  * Returns the seed Pod's state. If the Pod is unschedulable, the scheduler's message explains why the restore has not
  * started.
  */
-const observeSeedPod = (pod: Stored<Pod>): ObservedSeed | undefined => {
-  const observed = observedSeed(pod);
+const observeSeedPod = async (
+  ctx: RestoreContext,
+  pod: Stored<Pod>,
+  signal: AbortSignal,
+): Promise<ObservedSeed | undefined> => {
+  const observed = await observeSeed(ctx, pod, signal);
   return observed === undefined ? undefined : { ...observed, problem: observed.problem ?? unschedulable(pod) };
 };
 
@@ -110,7 +115,7 @@ export const reconcileRestore = async (
     status,
     source: resolveSource(spec, caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? '')),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
-    seed: seed === undefined ? undefined : observeSeedPod(seed),
+    seed: seed === undefined ? undefined : await observeSeedPod(ctx, seed, signal),
     unavailable: {
       seedNode: away.get(seed?.metadata.name ?? ''),
       members: [...away]
@@ -129,12 +134,14 @@ export const reconcileRestore = async (
       .toSorted(),
     agentImage: ctx.agentImage,
   });
-  if (next === undefined) return undefined;
+  // A Pod that cannot be set up does not change, so no watch event would trigger a reconcile.
+  const requeueAfterMs = seed?.status?.phase === 'Pending' ? PENDING_RECHECK_MS : undefined;
+  if (next === undefined) return requeueAfterMs;
   try {
     await updateRestoreStatus(ctx, restore, next, signal);
   } catch (error) {
     if (isKubeError(error, 'NotFound', 'Conflict')) return RETRY_MS;
     throw error;
   }
-  return undefined;
+  return requeueAfterMs;
 };

@@ -10,12 +10,19 @@ import {
   lastSnapshotName,
   losesData,
   planLastSnapshot,
+  rejectedEvent,
 } from '../../core/snapshots/last-snapshot.ts';
 import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
-import { isKubeError, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';
-import { CONFLICT_RETRY_MS, type SnapshotContext, snapshotKind, tryWrite } from './snapshot-jobs.ts';
+import {
+  BLOCKED_RECHECK_MS,
+  CONFLICT_RETRY_MS,
+  type SnapshotContext,
+  snapshotKind,
+  tryWrite,
+} from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 
 export type LastSnapshotContext = SnapshotContext & {
@@ -159,7 +166,14 @@ export const reconcileLastSnapshot = async (
       emitEvent();
       return step.recheckMs;
     case 'Begin':
-      await createPermanentSnapshot(ctx, etcdCluster.metadata, step, signal);
+      try {
+        await createPermanentSnapshot(ctx, etcdCluster.metadata, step, signal);
+      } catch (error) {
+        if (!isRejection(error)) throw error;
+        const about = { kind: 'EtcdCluster', name, namespace, uid };
+        ctx.recordEvent(about, { ...rejectedEvent(name, error.message), action: 'Delete' });
+        return BLOCKED_RECHECK_MS;
+      }
       emitEvent();
       return CONFLICT_RETRY_MS;
     case 'Hold':

@@ -8,6 +8,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
 import {
+  blockedProofStatus,
   type ObservedProofJob,
   type ProofObserved,
   type ProofReport,
@@ -165,14 +166,22 @@ const updateProofStatus = async (
     of?.conditions?.find(({ type }) => type === 'Proven');
   const proven = findProvenCondition(status);
   const before = findProvenCondition(snapshot.status);
-  const repeated = proven?.reason === before?.reason && status.proof?.time === snapshot.status?.proof?.time;
+  const repeated =
+    proven?.reason === before?.reason &&
+    status.blockedSince === snapshot.status?.blockedSince &&
+    status.proof?.time === snapshot.status?.proof?.time;
   if (proven === undefined || repeated) return;
   const { reason, message = '' } = proven;
   ctx.log.info({ snapshot: `${namespace}/${name}`, reason, message }, 'proof');
   const failed = status.proof?.time !== snapshot.status?.proof?.time && status.proof?.result !== 'Passed';
   ctx.recordEvent(
     { kind: 'EtcdSnapshot', name, namespace, uid },
-    { type: failed ? 'Warning' : 'Normal', reason: reason as Reason, message, action: 'Prove' },
+    {
+      type: failed || status.blockedSince !== undefined ? 'Warning' : 'Normal',
+      reason: reason as Reason,
+      message,
+      action: 'Prove',
+    },
   );
 };
 
@@ -213,5 +222,8 @@ export const reconcileProof = async (
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
   });
-  return startJob(ctx, job, signal);
+  const { requeueAfterMs, rejection } = await startJob(ctx, snapshot, job, signal);
+  const rejected = rejection === undefined ? undefined : blockedProofStatus(observed, rejection);
+  if (rejected !== undefined) await tryWrite(updateProofStatus(ctx, snapshot, rejected, signal));
+  return requeueAfterMs;
 };

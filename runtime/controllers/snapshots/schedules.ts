@@ -1,5 +1,6 @@
 /** Reconciles EtcdSnapshotSchedules. */
 
+import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
   EtcdSnapshotSchedule,
@@ -12,7 +13,7 @@ import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
-import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
 import { proofRequest } from './proofs.ts';
@@ -72,6 +73,7 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
         createdAt: milliseconds(one.metadata.creationTimestamp, now),
         deleting: one.metadata.deletionTimestamp !== undefined,
         proofRequested: proofRequest(one) !== undefined,
+        outdated: !equalJson(one.spec.destination, spec.destination),
         status: one.status ?? {},
       }),
     ),
@@ -134,7 +136,7 @@ export const reconcileSchedule = async (
   const schedule = ctx.caches.schedules.get(namespace, name);
   if (schedule === undefined) return undefined;
   const observed = observeSchedule(ctx, schedule);
-  const { step, status } = planSchedule(observed);
+  let { step, status } = planSchedule(observed);
   try {
     if (step.do === 'Begin') {
       const snapshot: EtcdSnapshot = {
@@ -158,10 +160,12 @@ export const reconcileSchedule = async (
         ctx.caches.snapshots.observe(
           await ctx.kube.create(snapshotKind, snapshot, { signal, fieldManager: FIELD_MANAGER }),
         );
+        return 0;
       } catch (error) {
-        if (!isKubeError(error, 'AlreadyExists')) throw error;
+        if (isKubeError(error, 'AlreadyExists')) return 0;
+        if (!isRejection(error)) throw error;
+        ({ step, status } = planSchedule({ ...observed, rejection: error.message }));
       }
-      return 0;
     }
     if (step.do === 'Forget') {
       for (const one of step.snapshots) {
@@ -175,5 +179,5 @@ export const reconcileSchedule = async (
     if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;
   }
-  return step.recheckMs;
+  return step.do === 'Wait' ? step.recheckMs : 0;
 };

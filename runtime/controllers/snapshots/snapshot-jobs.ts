@@ -5,16 +5,26 @@ import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { helperSource } from '../../../api/helper-pod.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
 import { named } from '../../core/cluster/rule.ts';
 import type { ObjectName } from '../../core/cluster/steps.ts';
 import type { JobStep, ObservedAgentJob } from '../../core/snapshots/observed-job.ts';
 import type { SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
 import { isKubeError, isRejection, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
-import { hasSidecar, hasTerminated, type OwnContainers, ownPhase, relevantContainers } from '../observe/helper-pods.ts';
+import {
+  fetchSetupProblem,
+  hasSidecar,
+  hasTerminated,
+  type OwnContainers,
+  ownPhase,
+  relevantContainers,
+  unschedulable,
+} from '../observe/helper-pods.ts';
 import { milliseconds } from '../observe/metadata.ts';
-import { unschedulable } from '../observe/pods.ts';
+import { fetchLatestWarning } from '../observe/warnings.ts';
 import { patchStatus } from '../status-patch.ts';
+import { contentHash } from '../template-hash.ts';
 
 export type SnapshotContext = Pick<
   ControllerContext,
@@ -84,14 +94,47 @@ const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined =>
 /** Waiting reasons that are part of a normal Pod startup. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
-const describeWaiting = (pod: Stored<Pod>, own: OwnContainers): string | undefined => {
+const describeWaiting = async (
+  ctx: SnapshotContext,
+  pod: Stored<Pod>,
+  own: OwnContainers,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
   const waiting = relevantContainers(pod, own)
     .map(({ state }) => state?.waiting)
     .find((one) => one?.reason !== undefined && !STARTING.includes(one.reason));
   if (waiting !== undefined) {
     return `${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message}`}`;
   }
-  return unschedulable(pod);
+  return (await fetchSetupProblem(ctx, pod, own, signal)) ?? unschedulable(pod);
+};
+
+/** How long the Job controller gets to create a Pod before the Job's Events are read. */
+const CREATE_GRACE_MS = 4_000;
+/** A Job that has neither a Pod nor a warning is reported after this time. A queueing system may have suspended it. */
+const SILENT_CREATE_MS = 25_000;
+
+/**
+ * Explains why a running Job has no active Pod. Its Events have the API server's response to the Job controller, for
+ * which admission may decide differently than for a dry run by the operator.
+ */
+const describeMissingPod = async (
+  { kube, clock }: SnapshotContext,
+  { metadata, status }: Stored<Job>,
+  pods: readonly Stored<Pod>[],
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const since = milliseconds((newestPod(pods)?.metadata ?? metadata).creationTimestamp) ?? clock.now();
+  if (clock.now() - since < CREATE_GRACE_MS) return undefined;
+  const isCurrent = (reason: string | undefined, at: number): boolean => reason === 'FailedCreate' && at >= since;
+  const rejection = await fetchLatestWarning(kube, metadata, signal, isCurrent);
+  // Omit the Pod's random name, which would change the status on every attempt.
+  if (rejection !== undefined)
+    return `Job ${metadata.name} cannot create its Pod: ${rejection.replace(/^Error creating: (pods? "[^"]*" is )?/i, '')}`;
+  const isFirstAttempt = pods.length === 0 && (status?.failed ?? 0) === 0;
+  return isFirstAttempt && clock.now() - since >= SILENT_CREATE_MS
+    ? `Job ${metadata.name} has not created a Pod: see its Events`
+    : undefined;
 };
 
 /** The `activeDeadlineSeconds` that makes the kubelet stop a Pod now. */
@@ -122,6 +165,12 @@ export const observeJob = async (
       pod.spec?.activeDeadlineSeconds !== EXPIRED,
   );
   const { state, message } = jobState(job);
+  const isRunning = succeeded === undefined && state === 'running' && lingering === undefined;
+  const waiting = !isRunning
+    ? undefined
+    : current === undefined
+      ? await describeMissingPod(ctx, job, pods, signal)
+      : await describeWaiting(ctx, current, own, signal);
   return {
     job: {
       uid: job.metadata.uid,
@@ -129,7 +178,7 @@ export const observeJob = async (
       createdAt: milliseconds(job.metadata.creationTimestamp) ?? ctx.clock.now(),
       state: succeeded === undefined ? state : 'complete',
       message,
-      waiting: current === undefined ? undefined : describeWaiting(current, own),
+      waiting,
       lingering: lingering === undefined ? undefined : named(lingering.metadata),
     },
     ended: succeeded ?? newestPod(inPhase('Failed')),
@@ -144,15 +193,39 @@ export const writeStatus = (
   signal: AbortSignal,
 ): Promise<void> => patchStatus(kube, snapshotKind, caches.snapshots, snapshot, status, signal);
 
-/** Creates the Job and returns the requeue delay in milliseconds. */
-export const startJob = async ({ kube, caches }: SnapshotContext, job: Job, signal: AbortSignal): Promise<number> => {
+/** How often the controller checks whether the cause of a blocked Job is gone. */
+export const BLOCKED_RECHECK_MS = 10_000;
+
+/**
+ * Creates the Job. If it exists but cannot start, it is replaced once its template is outdated, because the user may
+ * have fixed the cause in the EtcdCluster or a policy and a Job's template is immutable.
+ */
+export const startJob = async (
+  ctx: SnapshotContext,
+  snapshot: Stored<EtcdSnapshot>,
+  job: Job,
+  signal: AbortSignal,
+): Promise<{ readonly requeueAfterMs: number; readonly rejection?: string }> => {
+  const { namespace = '', name = '', annotations } = job.metadata ?? {};
+  const hash = contentHash(job.spec?.template);
+  const blocked = getOwnedJob(ctx, snapshot, name)?.metadata;
+  if (blocked?.annotations?.[ANNOTATIONS.jobTemplate] === hash) return { requeueAfterMs: BLOCKED_RECHECK_MS };
+  if (blocked !== undefined) {
+    await executeJobStep(ctx, { namespace, name }, { do: 'DeleteJob', uid: blocked.uid }, signal);
+    return { requeueAfterMs: 1_000 };
+  }
+  const hashed = {
+    ...job,
+    metadata: { ...job.metadata, annotations: { ...annotations, [ANNOTATIONS.jobTemplate]: hash } },
+  };
   try {
-    caches.jobs.observe(await kube.create(resources.jobs, job, { signal, fieldManager: FIELD_MANAGER }));
-    return 0;
+    ctx.caches.jobs.observe(await ctx.kube.create(resources.jobs, hashed, { signal, fieldManager: FIELD_MANAGER }));
+    return { requeueAfterMs: 0 };
   } catch (error) {
+    if (isRejection(error)) return { requeueAfterMs: BLOCKED_RECHECK_MS, rejection: error.message };
     // The existing Job belongs to a deleted EtcdSnapshot and is about to be garbage collected.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
-    return 1_000;
+    return { requeueAfterMs: 1_000 };
   }
 };
 

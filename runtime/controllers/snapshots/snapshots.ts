@@ -16,6 +16,7 @@ import {
 } from '../../core/snapshots/snapshot-job.ts';
 import {
   type AgentReport,
+  blockedStatus,
   type ObservedCluster,
   type ObservedJob,
   planSnapshot,
@@ -181,7 +182,7 @@ const updateSnapshotStatus = async (
   ctx.recordEvent(
     { kind: 'EtcdSnapshot', name, namespace, uid },
     {
-      type: status.phase === 'Failed' ? 'Warning' : 'Normal',
+      type: status.phase === 'Failed' || status.blockedSince !== undefined ? 'Warning' : 'Normal',
       reason: ready.reason as Reason,
       message: ready.message ?? '',
       action: 'Snapshot',
@@ -246,5 +247,8 @@ export const reconcileSnapshot = async (
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
   });
-  return startJob(ctx, job, signal);
+  const { requeueAfterMs, rejection } = await startJob(ctx, snapshot, job, signal);
+  const rejected = rejection === undefined ? undefined : blockedStatus(observed, rejection);
+  if (rejected !== undefined) await tryWrite(updateSnapshotStatus(ctx, snapshot, rejected, signal));
+  return requeueAfterMs;
 };

@@ -70,10 +70,20 @@ const releaseWithoutSnapshot = (why: string): LastSnapshotDecision => ({
   },
 });
 
+const howToSkip = (cluster: string): string =>
+  `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
+
+/** The Event for a final snapshot that the API server does not accept. */
+export const rejectedEvent = (cluster: string, rejection: string): NonNullable<LastSnapshotDecision['event']> => ({
+  type: 'Warning',
+  reason: 'LastSnapshotFailed',
+  message: `the members keep running until the last snapshot can be created: ${rejection}. ${howToSkip(cluster)}`,
+});
+
 const planWhileDeleting = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const { now, cluster, destination, snapshot } = observed;
   const name = lastSnapshotName(cluster, observed.uid);
-  const skip = `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
+  const skip = howToSkip(cluster);
   if (snapshot === undefined) {
     if (destination === undefined)
       return releaseWithoutSnapshot('the EtcdCluster has no EtcdSnapshotSchedule to take the store from');

@@ -11,7 +11,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
-import type { JobStep, ObservedAgentJob } from './observed-job.ts';
+import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 export type ProofResult = Proof['result'];
@@ -59,6 +59,7 @@ export type ProofObserved = {
   readonly agentImage: string | undefined;
 };
 
+/** `CreateJob` also replaces a blocked Job whose settings are outdated. */
 export type ProofStep = JobStep | { readonly do: 'CreateJob'; readonly request: string };
 
 export type ProofDecision = { readonly step: ProofStep; readonly status: EtcdSnapshotStatus | undefined };
@@ -98,8 +99,9 @@ const withProven = (
   const before = observed.status.conditions ?? [];
   const others = before.filter(({ type }) => type !== PROVEN);
   if (others.length === before.length && condition === undefined) return undefined;
+  const { blockedSince: _, ...rest } = observed.status;
   const next: EtcdSnapshotStatus = {
-    ...observed.status,
+    ...rest,
     ...change,
     conditions: [
       ...others,
@@ -139,13 +141,31 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
   return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(observed, provenCondition(proof), { proof }) };
 };
 
+/** The status of a test whose Job or Pod cannot be created or started, or undefined if it has not changed. */
+export const blockedProofStatus = (observed: ProofObserved, message: string): EtcdSnapshotStatus | undefined =>
+  withProven(
+    observed,
+    { status: 'Unknown', reason: 'ProofWaiting', message },
+    markBlocked(observed.status, observed.now),
+  );
+
 const reportRunning = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
+  if (job.waiting !== undefined && observed.now - job.createdAt >= STARTUP_GRACE_MS) {
+    return {
+      step:
+        observed.agentImage === undefined
+          ? { do: 'Wait', recheckMs: BUSY_MS }
+          : { do: 'CreateJob', request: job.request },
+      status: blockedProofStatus(observed, job.waiting),
+    };
+  }
   const retried =
     job.report.known && !job.report.value.done ? `; the previous attempt failed: ${job.report.value.message}` : '';
-  const condition: ConditionValue =
-    job.waiting === undefined || observed.now - job.createdAt < STARTUP_GRACE_MS
-      ? { status: 'Unknown', reason: 'ProofRunning', message: `the restore test is running${retried}` }
-      : { status: 'Unknown', reason: 'ProofWaiting', message: job.waiting };
+  const condition: ConditionValue = {
+    status: 'Unknown',
+    reason: 'ProofRunning',
+    message: `the restore test is running${retried}`,
+  };
   return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(observed, condition) };
 };
 
@@ -186,7 +206,7 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
       ? recordResult(observed, job, {
           done: false,
           reason: 'Unknown',
-          message: `${job.message ?? 'the restore test Job failed'}; ${job.report.why}`,
+          message: describeJobFailure(job, status, job.report.why),
         })
       : // The Job succeeded, but its result was lost with its Pod, so a new Job repeats the test.
         { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };

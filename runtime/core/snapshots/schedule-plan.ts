@@ -17,6 +17,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
+import { blockedCause } from './observed-job.ts';
 import type { RetentionRules } from './retention.ts';
 
 export type ScheduledSnapshot = {
@@ -26,6 +27,8 @@ export type ScheduledSnapshot = {
   readonly deleting: boolean;
   /** Whether it has the annotation that requests a restore test. */
   readonly proofRequested: boolean;
+  /** Whether the schedule's destination has changed since it was created. */
+  readonly outdated?: boolean;
   readonly status: EtcdSnapshotStatus;
 };
 
@@ -46,13 +49,15 @@ export type ScheduleObserved = {
   readonly snapshots: readonly ScheduledSnapshot[];
   /** Names of the EtcdSnapshots whose stored data was deleted by the last retention run. */
   readonly removed: readonly string[];
+  /** The API server's reason for rejecting the EtcdSnapshot that is due. */
+  readonly rejection?: string;
 };
 
 export type ScheduleStep =
   | { readonly do: 'Wait'; readonly recheckMs: number | undefined }
   /** Creates an EtcdSnapshot. Its name is derived from the scheduled time, so that creation is idempotent. */
   | { readonly do: 'Begin'; readonly name: string; readonly due: Instant; readonly prove: boolean }
-  /** Deletes EtcdSnapshots whose stored data is gone, and all but the last few failed ones. */
+  /** Deletes EtcdSnapshots whose stored data is gone, replaced ones, and all but the last few failed ones. */
   | { readonly do: 'Forget'; readonly snapshots: readonly { readonly name: string; readonly uid: string }[] };
 
 export type ScheduleDecision = {
@@ -68,6 +73,8 @@ const BUSY_MS = 10_000;
 const MAX_REQUEUE_MS = 3_600_000;
 /** How long a new schedule may have no snapshot before that is reported, which allows a new cluster to bootstrap. */
 const FIRST_SNAPSHOT_GRACE_MS = 600_000;
+/** How long a snapshot or restore test may be blocked before the backups count as unhealthy. */
+const BLOCKED_GRACE_MS = 30_000;
 /** A restore test is overdue after this multiple of `proof.every` snapshots without one. */
 const PROOF_OVERDUE_FACTOR = 2;
 
@@ -95,12 +102,23 @@ const takenAt = ({ status }: ScheduledSnapshot): number =>
 const laterFirst = (a: ScheduledSnapshot, b: ScheduledSnapshot): number =>
   b.createdAt - a.createdAt || (a.name < b.name ? 1 : -1);
 
+/** A snapshot's spec is immutable, so one that is blocked by a destination that has been corrected would never start. */
+const needsReplacement = (one: ScheduledSnapshot): boolean =>
+  isRunning(one) && one.outdated === true && one.status.blockedSince !== undefined;
+
+/** When a blocked snapshot or restore test makes the backups unhealthy. */
+const unhealthyAt = ({ status: { blockedSince } }: ScheduledSnapshot): Instant =>
+  blockedSince === undefined ? Number.POSITIVE_INFINITY : Date.parse(blockedSince) + BLOCKED_GRACE_MS;
+
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
 /** The scheduled time of the snapshot that is due now, if any. */
 const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   const { times, now, spec, status, snapshots } = observed;
   if ('invalid' in times) return undefined;
+  const replaced = snapshots.find((one) => needsReplacement(one) && one.name === status.lastSnapshot);
+  // Names have a resolution of one second.
+  if (replaced !== undefined) return replaced.createdAt + 1_000;
   const { last } = times;
   const recorded = status.lastScheduleTime === undefined ? undefined : Date.parse(status.lastScheduleTime);
   // Take the first snapshot immediately, so that a new cluster has a backup before its first scheduled run. It stays
@@ -166,6 +184,12 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
   const found = `${proof?.snapshot}: ${proof?.reason}: ${proof?.message ?? ''}`;
   if (proof?.result === 'Failed') addProblem('ProofFailed', found);
 
+  const blocked = snapshots.filter((one) => unhealthyAt(one) <= now).toSorted(laterFirst);
+  const blockedSnapshot = blocked.find(isRunning);
+  if (observed.rejection !== undefined) addProblem('BackupBlocked', observed.rejection);
+  else if (blockedSnapshot !== undefined)
+    addProblem('BackupBlocked', `${blockedSnapshot.name} cannot start: ${blockedCause(blockedSnapshot.status)}`);
+
   const [latest] = snapshots.filter((one) => !isRunning(one)).toSorted(laterFirst);
   if (latest?.status.phase === 'Failed') {
     const cause = latest.status.conditions?.find(({ type }) => type === 'Ready');
@@ -181,7 +205,7 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
     const progress = running?.status.conditions?.find(({ type }) => type === 'Ready');
     // If the user has deleted all EtcdSnapshots, snapshots were still taken, so wait for the next one.
     const none = latest === undefined && status.lastSuccessfulTime === undefined;
-    if (!isIdle && none && now - observed.createdAt >= FIRST_SNAPSHOT_GRACE_MS) {
+    if (!isIdle && none && blockedSnapshot === undefined && now - observed.createdAt >= FIRST_SNAPSHOT_GRACE_MS) {
       const detail = progress === undefined ? '' : `; ${running?.name}: ${progress.reason}: ${progress.message ?? ''}`;
       addProblem('BackupPending', `no snapshot has been taken since ${time(observed.createdAt)}${detail}`);
     }
@@ -192,7 +216,13 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
     );
   }
 
-  if (proof?.result === 'Blocked') addProblem('ProofBlocked', found);
+  const blockedProof = blocked.find((one) => !isRunning(one));
+  if (blockedProof !== undefined)
+    addProblem(
+      'ProofBlocked',
+      `the restore test of ${blockedProof.name} cannot start: ${blockedCause(blockedProof.status)}`,
+    );
+  else if (proof?.result === 'Blocked') addProblem('ProofBlocked', found);
   const since = status.snapshotsSinceProof ?? 0;
   if (spec.proof !== undefined && since > PROOF_OVERDUE_FACTOR * spec.proof.every) {
     const when =
@@ -303,7 +333,13 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
 
   const failures = snapshots.filter(({ status }) => status.phase === 'Failed').toSorted(laterFirst);
   const gone = snapshots.filter(
-    (one) => !one.deleting && (removed.includes(one.name) || failures.indexOf(one) >= FAILURES_KEPT),
+    (one) =>
+      !one.deleting &&
+      (removed.includes(one.name) ||
+        failures.indexOf(one) >= FAILURES_KEPT ||
+        (needsReplacement(one) &&
+          one.name !== observed.status.lastSnapshot &&
+          snapshots.some(({ createdAt }) => createdAt > one.createdAt))),
   );
   if (gone.length > 0) {
     return { step: { do: 'Forget', snapshots: gone.map(({ name, uid }) => ({ name, uid })) }, status: undefined };
@@ -313,10 +349,13 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
     'invalid' in times || times.next === undefined
       ? undefined
       : Math.min(MAX_REQUEUE_MS, Math.max(100, times.next - now));
-  // Requeue ten minutes after creation to check for the first snapshot, because no watch event would do so.
-  const first = observed.createdAt + FIRST_SNAPSHOT_GRACE_MS - now;
+  // No watch event marks the end of a grace period.
+  const delays = [observed.createdAt + FIRST_SNAPSHOT_GRACE_MS, ...snapshots.map(unhealthyAt)]
+    .map((at) => at - now)
+    .filter((delay) => delay > 0 && Number.isFinite(delay))
+    .concat(next ?? []);
   const idle: ScheduleDecision = {
-    step: { do: 'Wait', recheckMs: first > 0 ? Math.min(first, next ?? first) : next },
+    step: { do: 'Wait', recheckMs: delays.length === 0 ? undefined : Math.min(...delays) },
     status: buildStatus(observed, undefined, undefined),
   };
   if ('invalid' in times || spec.suspend === true || observed.cluster === 'absent' || observed.cluster === 'paused')
@@ -329,7 +368,8 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   if (snapshots.some((one) => one.name === name)) return { step: idle.step, status: buildStatus(observed, due, name) };
   // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
   if (observed.cluster === 'silent') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
-  const busy = snapshots.some(isRunning);
-  if (busy && spec.concurrencyPolicy !== 'Allow') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
+  const busy = snapshots.some((one) => isRunning(one) && !needsReplacement(one));
+  if (observed.rejection !== undefined || (busy && spec.concurrencyPolicy !== 'Allow'))
+    return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
   return { step: { do: 'Begin', name, due, prove: shouldRequestProof(observed) }, status: undefined };
 };

@@ -15,7 +15,7 @@ import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import type { StoreProxy } from '../store/proxy.ts';
 import { readLocation } from '../store/stores.ts';
-import type { JobStep, ObservedAgentJob } from './observed-job.ts';
+import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
 
 /** The agent's report, from its container's termination message. */
 export type AgentReport =
@@ -88,6 +88,7 @@ export type SnapshotObserved = {
 
 export type SnapshotStep =
   | JobStep
+  /** Creates the Job, or replaces a blocked one whose settings are outdated. */
   | {
       readonly do: 'CreateJob';
       readonly destination: StoreLocation;
@@ -129,8 +130,9 @@ const withCondition = (
   ready: ConditionValue,
   change: Partial<EtcdSnapshotStatus>,
 ): EtcdSnapshotStatus | undefined => {
+  const { blockedSince: _, ...before } = observed.status;
   const next: EtcdSnapshotStatus = {
-    ...observed.status,
+    ...before,
     ...change,
     observedGeneration: observed.generation,
     conditions: buildConditions(observed.status.conditions, observed.now, observed.generation, { Ready: ready }),
@@ -204,6 +206,18 @@ const complete = (
   };
 };
 
+/** The status of a snapshot whose Job or Pod cannot be created or started, or undefined if it has not changed. */
+export const blockedStatus = (
+  observed: SnapshotObserved,
+  message: string,
+  base: Partial<EtcdSnapshotStatus> = { phase: 'Pending' },
+): EtcdSnapshotStatus | undefined =>
+  withCondition(
+    observed,
+    { status: 'False', reason: 'SnapshotJobWaiting', message },
+    { ...base, ...markBlocked(observed.status, observed.now) },
+  );
+
 const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision => {
   const began = job.createdAt;
   const base: Partial<EtcdSnapshotStatus> = {
@@ -220,9 +234,10 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
     };
   }
   if (job.waiting !== undefined) {
+    const { step } = planSnapshot({ ...observed, job: undefined });
     return {
-      step: { do: 'Wait', recheckMs: RECHECK_MS },
-      status: withCondition(observed, { status: 'False', reason: 'SnapshotJobWaiting', message: job.waiting }, base),
+      step: step.do === 'CreateJob' ? step : { do: 'Wait', recheckMs: RECHECK_MS },
+      status: blockedStatus(observed, job.waiting, base),
     };
   }
   const retried =
@@ -249,7 +264,7 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
     if (job.state === 'running') return running(observed, job);
     if (!job.report.known) {
       return job.state === 'failed'
-        ? failed(observed, 'SnapshotFailed', `${job.message ?? 'its Job failed'}; ${job.report.why}`)
+        ? failed(observed, 'SnapshotFailed', describeJobFailure(job, status, job.report.why))
         : // The Job succeeded, but its report was lost. A new Job finds and reports the stored snapshot.
           {
             step: { do: 'DeleteJob', uid: job.uid },
