@@ -54,6 +54,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'disruption-budget.ts',
     'member-calls.ts',
     'writes.ts',
+    'origin.ts',
     'status-patch.ts',
     'template-hash.ts',
     'context.ts',

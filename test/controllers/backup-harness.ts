@@ -23,7 +23,7 @@ import { SNAPSHOT_OF_LABEL } from '../../runtime/core/snapshots/agent-job.ts';
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import type { AgentReport } from '../../runtime/core/snapshots/snapshot-plan.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
-import type { SnapshotManifest } from '../../runtime/core/store/manifest.ts';
+import { artifactKey, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
 import { type Kube, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
 import { kubeInProcess } from '../fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../fakes/fake-kube-store.ts';
@@ -204,6 +204,7 @@ export const createBackupHarness = (start: string) => {
       sha256: 'a'.repeat(64),
       takenAt: new Date(now).toISOString(),
     };
+    const key = artifactKey(undefined, manifest);
     const report: AgentReport | ProofReport =
       proof && outcome.proof !== 'hangs'
         ? outcome.proof
@@ -211,7 +212,7 @@ export const createBackupHarness = (start: string) => {
           ? { done: false, reason: 'AccessDenied', message: 'no' }
           : outcome.snapshot === 'unreachable'
             ? { done: false, reason: 'Unreachable', message: 'no route' }
-            : { done: true, uri: `s3://b/${owner}.db`, key: `${owner}.db`, manifest };
+            : { done: true, uri: `s3://b/${key}`, key, manifest };
     const container = proof ? 'compare' : 'snapshot';
     const exitCode = report.done ? 0 : report.reason === 'Unreachable' ? 1 : 3;
     const { sidecar } = namespace;

@@ -8,6 +8,7 @@ import { dueAt, isFinished, waitingStatus } from '../../core/defragmentation/wai
 import { isKubeError } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 import { observedDefrag, observedDefrags } from '../observe/defrags.ts';
+import { originalOf, recordOrigin } from '../origin.ts';
 import { defragKind, writeDefrag } from './status.ts';
 
 const RETRY_MS = 200;
@@ -22,8 +23,10 @@ export const reconcileDefrag = async (
   signal: AbortSignal,
 ): Promise<number | undefined> => {
   const { caches, clock, kube } = ctx;
-  const stored = caches.defrags.get(namespace, name);
-  if (stored === undefined || stored.metadata.deletionTimestamp !== undefined) return undefined;
+  const cached = caches.defrags.get(namespace, name);
+  if (cached === undefined || cached.metadata.deletionTimestamp !== undefined) return undefined;
+  const stored = await recordOrigin(ctx, defragKind, caches.defrags, cached, signal);
+  if (stored === undefined) return RETRY_MS;
   const { clusterRef, ttlSecondsAfterFinished } = stored.spec;
   const cluster = { namespace, name: clusterRef.name };
   const defrag = observedDefrag(stored);
@@ -33,6 +36,7 @@ export const reconcileDefrag = async (
   const status = waitingStatus({
     now: clock.now(),
     defrag,
+    original: originalOf(stored),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
     first: first?.uid === defrag.uid ? undefined : first?.name,
     snapshotting,

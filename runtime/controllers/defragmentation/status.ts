@@ -23,7 +23,7 @@ export const writeDefrag = async (
   if (ready === undefined || phase === before.phase) return;
   const { message = '' } = ready;
   const reason = ready.reason as Reason;
-  if (isFinished(status)) ctx.onDefragEnd?.(phase ?? '', reason);
+  if (isFinished(status) && reason !== 'Recreated') ctx.onDefragEnd?.(phase ?? '', reason);
   ctx.log.info({ defrag: `${namespace}/${name}`, phase, reason, message }, 'defragmentation');
   ctx.recordEvent(
     { kind: 'EtcdDefrag', name, namespace, uid },

@@ -10,10 +10,11 @@ import type {
   ObservedRestore,
   ObservedVolume,
 } from '../../core/cluster/observed.ts';
-import { resolveSource } from '../../core/restore/restores.ts';
+import { RECREATED_SOURCE, resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
+import { originalOf } from '../origin.ts';
 import { restartHash, templateHash } from '../template-hash.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 
@@ -118,6 +119,9 @@ export const observedRestores = (
       deleting: metadata.deletionTimestamp !== undefined,
       phase: status?.phase,
       clusterID: spec.clusterID,
-      source: resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
+      source:
+        originalOf({ metadata, spec }) !== undefined
+          ? RECREATED_SOURCE
+          : resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
     }))
     .toSorted(byName);

@@ -4,6 +4,7 @@ import type { Observed, ObservedDefrag } from '../../core/cluster/observed.ts';
 import { isFinished } from '../../core/defragmentation/waiting.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
+import { originalOf } from '../origin.ts';
 import { milliseconds } from './metadata.ts';
 
 export const observedDefrag = ({ metadata, spec, status = {} }: Stored<EtcdDefrag>): ObservedDefrag => ({
@@ -24,6 +25,7 @@ export const observedDefrags = (
   const defrags = caches.defrags
     .byIndex(clusterKey(cluster))
     .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isFinished(status))
+    .filter((defrag) => originalOf(defrag) === undefined)
     .map(observedDefrag);
   if (defrags.length === 0) return {};
   const running = caches.snapshots.byIndex(clusterKey(cluster)).find(({ status }) => status?.phase === 'Started');

@@ -13,6 +13,7 @@ import { type ControllerContext, clusterKey } from '../context.ts';
 import { unschedulable } from '../observe/helper-pods.ts';
 import { observeNodeByName } from '../observe/nodes.ts';
 import { observeSeed } from '../observe/seed-pods.ts';
+import { originalOf, recordOrigin } from '../origin.ts';
 import { patchStatus } from '../status-patch.ts';
 
 export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
@@ -41,7 +42,7 @@ const updateRestoreStatus = async (
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const old = before?.conditions?.find(({ type }) => type === 'Ready');
   const { phase } = status;
-  if (phase !== before?.phase && (phase === 'Complete' || phase === 'Failed')) {
+  if (phase !== before?.phase && (phase === 'Complete' || phase === 'Failed') && ready?.reason !== 'Recreated') {
     ctx.onRestoreEnd?.(phase, ready?.reason ?? '');
   }
   if (ready === undefined || (ready.reason === old?.reason && phase === before?.phase)) return;
@@ -93,8 +94,10 @@ export const reconcileRestore = async (
   signal: AbortSignal,
 ): Promise<number | undefined> => {
   const { caches } = ctx;
-  const restore = caches.restores.get(namespace, name);
-  if (restore === undefined || restore.metadata.deletionTimestamp !== undefined) return undefined;
+  const cached = caches.restores.get(namespace, name);
+  if (cached === undefined || cached.metadata.deletionTimestamp !== undefined) return undefined;
+  const restore = await recordOrigin(ctx, restoreKind, caches.restores, cached, signal);
+  if (restore === undefined) return RETRY_MS;
   const { spec, status = {}, metadata } = restore;
   const quorum = caches.quorums.get(namespace, spec.clusterRef.name);
   const { restoring } = quorum?.status ?? {};
@@ -113,6 +116,7 @@ export const reconcileRestore = async (
     generation: metadata.generation ?? 0,
     clusterID: spec.clusterID,
     status,
+    original: originalOf(restore),
     source: resolveSource(spec, caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? '')),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
     seed: seed === undefined ? undefined : await observeSeedPod(ctx, seed, signal),

@@ -19,6 +19,7 @@ import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
+import { originalOf } from '../origin.ts';
 import {
   CONFLICT_RETRY_MS,
   executeJobStep,
@@ -212,6 +213,7 @@ export const reconcileProof = async (
     name,
     uid,
     cluster: snapshot.spec.clusterRef.name,
+    storedUID: originalOf(snapshot)?.uid,
     request: step.request,
     source: stored.location,
     sha256: stored.sha256,

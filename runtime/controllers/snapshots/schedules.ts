@@ -15,6 +15,7 @@ import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
+import { originalOf } from '../origin.ts';
 import { patchStatus } from '../status-patch.ts';
 import { proofRequest } from './proofs.ts';
 import { type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
@@ -48,6 +49,15 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
   const now = ctx.clock.now();
   const cluster = observedCluster(ctx, metadata.namespace ?? '', spec.clusterRef.name);
   const snapshots = snapshotsOf(ctx, schedule);
+  const scheduled = (one: Stored<EtcdSnapshot>): ScheduledSnapshot => ({
+    name: one.metadata.name,
+    uid: one.metadata.uid,
+    createdAt: milliseconds(one.metadata.creationTimestamp, now),
+    deleting: one.metadata.deletionTimestamp !== undefined,
+    proofRequested: proofRequest(one) !== undefined,
+    outdated: !equalJson(one.spec.destination, spec.destination),
+    status: one.status ?? {},
+  });
   return {
     now,
     name: metadata.name,
@@ -66,17 +76,8 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
             ? 'silent'
             : 'serves',
     clusterID: cluster?.clusterID,
-    snapshots: snapshots.map(
-      (one): ScheduledSnapshot => ({
-        name: one.metadata.name,
-        uid: one.metadata.uid,
-        createdAt: milliseconds(one.metadata.creationTimestamp, now),
-        deleting: one.metadata.deletionTimestamp !== undefined,
-        proofRequested: proofRequest(one) !== undefined,
-        outdated: !equalJson(one.spec.destination, spec.destination),
-        status: one.status ?? {},
-      }),
-    ),
+    snapshots: snapshots.filter((one) => originalOf(one) === undefined).map(scheduled),
+    copies: snapshots.filter((one) => originalOf(one) !== undefined).map(scheduled),
     removed: snapshots.flatMap((one) => one.status?.retention?.removed ?? []),
   };
 };

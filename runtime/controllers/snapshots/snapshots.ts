@@ -7,6 +7,7 @@ import { addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/nam
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
+import { recordedResult } from '../../core/snapshots/recorded-result.ts';
 import {
   AGENT_PORT,
   SCHEDULE_LABEL,
@@ -28,6 +29,7 @@ import { rootSecretName } from '../certificates/in-use-secrets.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, hasSidecar, type OwnContainers, ownPhase } from '../observe/helper-pods.ts';
 import { isServing } from '../observe/pods.ts';
+import { originalOf, recordOrigin } from '../origin.ts';
 import { reconcileProof } from './proofs.ts';
 import {
   CONFLICT_RETRY_MS,
@@ -38,6 +40,7 @@ import {
   memberSpecOf,
   observeJob,
   type SnapshotContext,
+  snapshotKind,
   startJob,
   tryWrite,
   writeStatus,
@@ -159,6 +162,7 @@ const observeSnapshot = async (
     deleting: metadata.deletionTimestamp !== undefined,
     spec,
     status: status ?? {},
+    original: originalOf(snapshot),
     cluster: observedCluster(ctx, namespace, spec.clusterRef.name),
     job: observation?.job,
     progress: observation?.agent === undefined ? undefined : await ctx.askProgress(observation.agent, signal),
@@ -221,8 +225,11 @@ export const reconcileSnapshot = async (
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const snapshot = ctx.caches.snapshots.get(namespace, name);
-  if (snapshot === undefined) return undefined;
+  const cached = ctx.caches.snapshots.get(namespace, name);
+  if (cached === undefined) return undefined;
+  const result = recordedResult(cached.status ?? {});
+  const snapshot = await recordOrigin(ctx, snapshotKind, ctx.caches.snapshots, cached, signal, result);
+  if (snapshot === undefined) return CONFLICT_RETRY_MS;
   if (snapshot.status?.phase === 'Complete' || snapshot.status?.phase === 'Failed')
     await deleteLingeringJob(ctx, snapshot, signal);
   // A complete snapshot never changes, so only its restore tests are left to reconcile.

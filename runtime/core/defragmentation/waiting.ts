@@ -4,6 +4,7 @@ import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/et
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
+import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { failed, isInProgress, statusWith } from './progress.ts';
 
 /**
@@ -15,6 +16,8 @@ export const MAX_RUN_MS = 7_200_000;
 export type DefragObserved = {
   readonly now: Instant;
   readonly defrag: ObservedDefrag;
+  /** Set if a backup tool has recreated this EtcdDefrag. */
+  readonly original?: Original | undefined;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
   /** Another EtcdDefrag of this cluster that runs first, if any. */
   readonly first: string | undefined;
@@ -75,6 +78,10 @@ export const waitingStatus = (observed: DefragObserved): EtcdDefragStatus | unde
   const { now, defrag } = observed;
   const { status } = defrag;
   if (isFinished(status)) return undefined;
+  if (observed.original !== undefined) {
+    const { phase, ready } = recreatedOutcome('EtcdDefrag', observed.original);
+    return { ...statusWith(defrag, now, phase, ready), completedAt: new Date(now).toISOString() };
+  }
   if (status.phase === 'Running') return endsAt(status) > now ? undefined : timedOutStatus(observed);
   const { reason, message } = findBlocker(observed);
   const old = status.conditions?.find(({ type }) => type === 'Ready');

@@ -12,6 +12,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
+import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { findClusterBlocker, findRestoreBlocker, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 
@@ -22,6 +23,8 @@ export type RestoreObserved = {
   /** The ID of the cluster whose data the user has agreed to replace. */
   readonly clusterID: string;
   readonly status: EtcdRestoreStatus;
+  /** Set if a backup tool has recreated this EtcdRestore. */
+  readonly original?: Original | undefined;
   readonly source: RestoreSource;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
   /** The seed Pod that fills the new volume. */
@@ -147,6 +150,10 @@ const restoreState = (observed: RestoreObserved): RestoreState => {
   if (restoring?.restoreUID === observed.uid) return activeState(restoring, observed);
   // The EtcdQuorum and its record were deleted, but this status still shows that the restore completed.
   if (observed.status.after !== undefined) return complete(observed.status.uri);
+  if (observed.original !== undefined) {
+    const { phase, ready } = recreatedOutcome('EtcdRestore', observed.original);
+    return { phase, reason: ready.reason, message: ready.message };
+  }
   const blocker = findRestoreBlocker(observed, observed.quorum, observed.agentImage);
   if (blocker === undefined) {
     return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore will start in a few seconds' };

@@ -39,6 +39,14 @@ export const resolveSource = (
   return { is: 'known', location: encryption === undefined ? location : { ...location, encryption }, uri, sha256 };
 };
 
+/** The source of an EtcdRestore that a backup tool has recreated. It keeps the planner from starting that restore. */
+export const RECREATED_SOURCE: RestoreSource = {
+  is: 'unknown',
+  reason: 'Recreated',
+  why: 'this is a copy of an earlier EtcdRestore',
+  never: true,
+};
+
 export type Blocker = {
   readonly reason: Reason;
   readonly why: string;

@@ -81,6 +81,8 @@ export type ProofJobOptions = {
   readonly name: string;
   readonly uid: string;
   readonly cluster: string;
+  /** The UID in the manifest, if the EtcdSnapshot has been recreated since. */
+  readonly storedUID?: string | undefined;
   /** The value of the annotation that requested this restore test. */
   readonly request: string;
   readonly source: StoreLocation;
@@ -149,7 +151,11 @@ const volume = ({ member, storageClasses, sizeBytes }: ProofJobOptions): Volume 
  */
 export const proofJob = (options: ProofJobOptions): Job => {
   const store = storeAccess(options.source, true, options.installation);
-  const request: ProofRequest = { source: options.source, snapshotUID: options.uid, sha256: options.sha256 };
+  const request: ProofRequest = {
+    source: options.source,
+    snapshotUID: options.storedUID ?? options.uid,
+    sha256: options.sha256,
+  };
   const work = { name: VOLUME, mountPath: MOUNT };
   const agent = (name: string, step: string): Container => ({
     name,

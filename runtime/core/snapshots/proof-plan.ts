@@ -89,7 +89,15 @@ const verdicts: Record<string, Verdict> = {
   Refused: { result: 'Blocked', reason: 'StoreRefused' },
 };
 /** An unknown error does not count against the snapshot and only blocks the test. */
-const verdictFor = (reason: string): Verdict => verdicts[reason] ?? { result: 'Blocked', reason: 'ProofBlocked' };
+const INCONCLUSIVE: Verdict = { result: 'Blocked', reason: 'ProofBlocked' };
+const verdictFor = (reason: string): Verdict => verdicts[reason] ?? INCONCLUSIVE;
+
+/** Every way in which a restore test can end. */
+export const PROOF_VERDICTS: readonly Verdict[] = [
+  { result: 'Passed', reason: 'ProofPassed' },
+  INCONCLUSIVE,
+  ...Object.values(verdicts),
+];
 
 const withProven = (
   observed: ProofObserved,

@@ -47,6 +47,11 @@ export type ScheduleObserved = {
   readonly clusterID?: string | undefined;
   /** The EtcdSnapshots created by this schedule, in any order. */
   readonly snapshots: readonly ScheduledSnapshot[];
+  /**
+   * Those that a backup tool has recreated. They say nothing about the health of today's backups, and are only deleted
+   * along with their data.
+   */
+  readonly copies?: readonly Pick<ScheduledSnapshot, 'name' | 'uid' | 'deleting'>[];
   /** Names of the EtcdSnapshots whose stored data was deleted by the last retention run. */
   readonly removed: readonly string[];
   /** The API server's reason for rejecting the EtcdSnapshot that is due. */
@@ -328,19 +333,20 @@ const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, nam
 };
 
 export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
-  const { times, now, spec, snapshots, removed } = observed;
+  const { times, now, spec, snapshots, copies = [], removed } = observed;
   if (observed.deleting) return { step: { do: 'Wait', recheckMs: undefined }, status: undefined };
 
   const failures = snapshots.filter(({ status }) => status.phase === 'Failed').toSorted(laterFirst);
-  const gone = snapshots.filter(
-    (one) =>
-      !one.deleting &&
-      (removed.includes(one.name) ||
-        failures.indexOf(one) >= FAILURES_KEPT ||
-        (needsReplacement(one) &&
-          one.name !== observed.status.lastSnapshot &&
-          snapshots.some(({ createdAt }) => createdAt > one.createdAt))),
-  );
+  const isReplaced = (one: ScheduledSnapshot): boolean =>
+    needsReplacement(one) &&
+    one.name !== observed.status.lastSnapshot &&
+    snapshots.some(({ createdAt }) => createdAt > one.createdAt);
+  const gone = [
+    ...snapshots.filter(
+      (one) => removed.includes(one.name) || failures.indexOf(one) >= FAILURES_KEPT || isReplaced(one),
+    ),
+    ...copies.filter(({ name }) => removed.includes(name)),
+  ].filter(({ deleting }) => !deleting);
   if (gone.length > 0) {
     return { step: { do: 'Forget', snapshots: gone.map(({ name, uid }) => ({ name, uid })) }, status: undefined };
   }
@@ -365,7 +371,8 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   if (due === undefined) return idle;
   const name = scheduledName(observed.name, due);
   // An earlier reconcile created this snapshot but failed to record it.
-  if (snapshots.some((one) => one.name === name)) return { step: idle.step, status: buildStatus(observed, due, name) };
+  if ([...snapshots, ...copies].some((one) => one.name === name))
+    return { step: idle.step, status: buildStatus(observed, due, name) };
   // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
   if (observed.cluster === 'silent') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
   const busy = snapshots.some((one) => isRunning(one) && !needsReplacement(one));

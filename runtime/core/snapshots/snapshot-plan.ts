@@ -10,12 +10,14 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
+import { type Original, recreatedFailure } from '../cluster/recreated.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import type { StoreProxy } from '../store/proxy.ts';
 import { readLocation } from '../store/stores.ts';
 import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
+import { readRecordedResult } from './recorded-result.ts';
 
 /** The agent's report, from its container's termination message. */
 export type AgentReport =
@@ -76,6 +78,8 @@ export type SnapshotObserved = {
   readonly deleting: boolean;
   readonly spec: EtcdSnapshotSpec;
   readonly status: EtcdSnapshotStatus;
+  /** Set if a backup tool has recreated this EtcdSnapshot. */
+  readonly original?: Original | undefined;
   readonly cluster: ObservedCluster | undefined;
   readonly job: ObservedJob | undefined;
   /** Reported by the agent while it runs. */
@@ -124,6 +128,9 @@ const FAILURE_REASONS: Record<string, Reason> = {
   NoSource: 'NoSnapshotSource',
   KeyUnusable: 'SnapshotKeyUnusable',
 };
+
+/** Every reason with which a snapshot that has run can fail. */
+export const SNAPSHOT_FAILURES: readonly Reason[] = ['SnapshotFailed', ...Object.values(FAILURE_REASONS)];
 
 const withCondition = (
   observed: SnapshotObserved,
@@ -174,7 +181,8 @@ const failed = (observed: SnapshotObserved, reason: Reason, message: string): Sn
 
 const complete = (
   observed: SnapshotObserved,
-  { uri, manifest, retention }: Extract<AgentReport, { done: true }>,
+  { uri, manifest, retention }: Omit<Extract<AgentReport, { done: true }>, 'done' | 'key'>,
+  message = `stored and verified: ${uri}`,
 ): SnapshotDecision => {
   const { progress: _, ...rest } = observed.status;
   const began = rest.startTime === undefined ? observed.now : Date.parse(rest.startTime);
@@ -183,7 +191,7 @@ const complete = (
     step: { do: 'Nothing' },
     status: withCondition(
       { ...observed, status: rest },
-      { status: 'True', reason: 'SnapshotStored', message: `stored and verified: ${uri}` },
+      { status: 'True', reason: 'SnapshotStored', message },
       {
         phase: 'Complete',
         artifact: {
@@ -204,6 +212,23 @@ const complete = (
       },
     ),
   };
+};
+
+/** A copy refers to the snapshot that its original stored. Taking it again would put today's data under the old name. */
+const recreated = (observed: SnapshotObserved, original: Original): SnapshotDecision => {
+  const recorded = readRecordedResult(original, observed.name, observed.spec);
+  if (recorded === undefined) {
+    const detail =
+      'it has no record of a stored snapshot, but one that is in the store can be restored by its location';
+    const { reason, message } = recreatedFailure('EtcdSnapshot', detail);
+    return failed(observed, reason, message);
+  }
+  const { uri, manifest, startTime = manifest.takenAt, proof } = recorded;
+  return complete(
+    { ...observed, status: { startTime, ...omitUndefined({ proof }) } },
+    { uri, manifest },
+    `stored and verified before this EtcdSnapshot was recreated: ${uri}`,
+  );
 };
 
 /** The status of a snapshot whose Job or Pod cannot be created or started, or undefined if it has not changed. */
@@ -284,6 +309,7 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
     return failed(observed, FAILURE_REASONS[report.reason] ?? 'SnapshotFailed', report.message);
   }
 
+  if (observed.original !== undefined && job === undefined) return recreated(observed, observed.original);
   const { clusterRef } = observed.spec;
   const destination = readLocation(observed.spec.destination);
   if (destination.kind === 'unclear') return failed(observed, 'SnapshotFailed', `spec.destination ${destination.why}`);

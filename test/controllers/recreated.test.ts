@@ -1,0 +1,190 @@
+/** One-shot requests that a backup tool recreates as Velero does: with a new UID and without status. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
+import { ANNOTATIONS } from '../../api/names.ts';
+import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
+import { restoreKind } from '../../runtime/controllers/restore/restores.ts';
+import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
+import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
+import { VELERO_LABEL } from '../../runtime/core/cluster/recreated.ts';
+import { knownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
+import { KubeError, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
+import type { Store } from '../fakes/fake-kube-store.ts';
+import { type BackupHarness, createBackupHarness, MINUTE, NAMESPACE } from './backup-harness.ts';
+import { withCluster } from './canary.ts';
+import { requestDefrag } from './defrag-scenarios.ts';
+import type { Harness } from './harness.ts';
+import { KEY, URI } from './seeding-scenarios.ts';
+
+type Edit = (metadata: ObjectMeta) => ObjectMeta;
+
+const recreate = (
+  store: Store,
+  resource: Resource,
+  object: KubeObject | undefined,
+  edit: Edit = (same) => same,
+): void => {
+  const { apiVersion, kind, metadata, spec } = object as Stored<KubeObject> & { spec: object };
+  const { name, namespace, labels = {}, annotations = {} } = metadata;
+  store.delete({ resource, namespace, name });
+  const copy = { apiVersion, kind, metadata: edit({ name, namespace: namespace ?? '', labels, annotations }), spec };
+  store.create(resource, copy as never, 'velero');
+};
+const fromEarlierRelease: Edit = (metadata) => ({
+  ...metadata,
+  annotations: {},
+  labels: { ...metadata.labels, [VELERO_LABEL]: 'r' },
+});
+const outcome = (object: { status?: { phase?: string; conditions?: { reason: string }[] } } | undefined): string =>
+  `${object?.status?.phase} ${object?.status?.conditions?.[0]?.reason}`;
+
+describe('a recreated EtcdSnapshot', () => {
+  const jobsCreated = ({ writes }: BackupHarness): number =>
+    writes.filter((one) => one.startsWith('create jobs')).length;
+  const withSnapshot = async (): Promise<BackupHarness> => {
+    const harness = createBackupHarness('2026-11-30T08:10:00Z');
+    harness.outcome.proof = { done: false, reason: 'Different', message: 'another hash' };
+    harness.apply({ proof: { every: 1 } });
+    await harness.advance(MINUTE);
+    return harness;
+  };
+  const recreateFirst = async (harness: BackupHarness, edit?: Edit): Promise<void> => {
+    recreate(harness.store, snapshotKind, harness.snapshots[0], edit);
+    harness.stayDownFor(MINUTE);
+    await harness.advance(MINUTE);
+  };
+  const withRecord =
+    (change: (text: string) => string): Edit =>
+    (metadata) => ({
+      ...metadata,
+      annotations: { [ANNOTATIONS.origin]: change(metadata.annotations?.[ANNOTATIONS.origin] ?? '') },
+    });
+
+  test('still names its stored snapshot and the result of its restore test, however often it is recreated', async () => {
+    const harness = await withSnapshot();
+    const [original] = harness.snapshots;
+    assert.ok(original !== undefined && knownSnapshot(original) !== undefined);
+    for (const _ of [1, 2]) {
+      await recreateFirst(harness);
+      const [copy] = harness.snapshots;
+      assert.ok(copy !== undefined && copy.metadata.uid !== original.metadata.uid);
+      assert.deepEqual(knownSnapshot(copy), knownSnapshot(original));
+      assert.equal(copy.status?.proof?.result, 'Failed');
+      assert.deepEqual(copy.metadata.annotations, original.metadata.annotations);
+    }
+    assert.equal(jobsCreated(harness), 2, 'only the original was taken and tested');
+  });
+
+  test("is tested against the original's manifest", async () => {
+    const harness = await withSnapshot();
+    const { name = '', uid } = harness.snapshots[0]?.metadata ?? {};
+    await recreateFirst(harness);
+    harness.change(snapshotKind, name, { [ANNOTATIONS.prove]: 'again' });
+    await harness.advance(1_000);
+    const [request] = harness.jobs[0]?.spec?.template.spec?.initContainers?.[0]?.env ?? [];
+    assert.equal(JSON.parse(request?.value ?? '').snapshotUID, uid);
+  });
+
+  for (const [what, edit] of Object.entries({
+    "has only Velero's label": fromEarlierRelease,
+    'had not completed': withRecord((text) => text.replace('"complete":true', '"complete":false')),
+    'points outside its destination': withRecord((text) => text.replace(NAMESPACE, '../other')),
+    'has an invalid checksum': withRecord((text) => text.replace('aaaa', 'zzzz')),
+  })) {
+    test(`fails without running if it ${what}`, async () => {
+      const harness = await withSnapshot();
+      await recreateFirst(harness, edit);
+      assert.equal(outcome(harness.snapshots[0]), 'Failed Recreated');
+      assert.equal(jobsCreated(harness), 2);
+    });
+  }
+
+  for (const [what, edit] of Object.entries<Edit>({
+    'was renamed': (metadata) => ({ ...metadata, name: 'another' }),
+    'was applied again from Git': (metadata) => ({ ...metadata, annotations: {} }),
+    'has an annotation that is not JSON': withRecord(() => '{'),
+  })) {
+    test(`is a new request if it ${what}`, async () => {
+      const harness = await withSnapshot();
+      await recreateFirst(harness, edit);
+      const [snapshot] = harness.snapshots;
+      assert.match(snapshot?.status?.artifact?.uri ?? '', new RegExp(`-${snapshot?.metadata.uid.slice(0, 8)}\\.db$`));
+    });
+  }
+
+  test('does not count for its recreated schedule, which takes a snapshot immediately', async () => {
+    const harness = await withSnapshot();
+    recreate(harness.store, scheduleKind, harness.schedule);
+    harness.outcome.proof = { done: true, etcdVersion: '3.6.16', revision: '7', compared: ['sha256'] };
+    await recreateFirst(harness, fromEarlierRelease);
+    assert.deepEqual(harness.snapshots.map(outcome), ['Failed Recreated', 'Complete SnapshotStored']);
+    assert.equal(harness.schedule?.status?.conditions?.find(({ type }) => type === 'BackupHealthy')?.status, 'True');
+  });
+});
+
+test('a snapshot is taken even if its annotation is rejected', async () => {
+  const harness = createBackupHarness('2026-11-30T08:10:00Z');
+  const { kube } = harness.ctx;
+  const { mergePatch } = kube;
+  kube.mergePatch = (ref, patch, options) =>
+    options?.subresource === undefined
+      ? Promise.reject(new KubeError('Forbidden', 'denied'))
+      : mergePatch(ref, patch, options);
+  harness.apply({});
+  await harness.advance(MINUTE);
+  assert.deepEqual(harness.snapshots.map(outcome), ['Complete SnapshotStored']);
+});
+
+describe('a recreated EtcdRestore', () => {
+  const untilFinished = (harness: Harness): Promise<void> =>
+    harness.until(({ restores }) => /^(Complete|Failed)/.test(outcome(restores[0])), 'the restore has finished');
+  const store = (harness: Harness): void =>
+    harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), URI);
+
+  for (const [what, edit] of [
+    ['its annotation', undefined],
+    ["Velero's label", fromEarlierRelease],
+  ] as const) {
+    test(
+      `that had failed is recognized by ${what} and does not run, although its confirmation is still valid`,
+      withCluster({ replicas: 1 }, async (harness) => {
+        store(harness);
+        harness.kubelet.failFetch(URI, 'SnapshotDamaged: another hash');
+        harness.restore('back', KEY);
+        await untilFinished(harness);
+        await harness.advance(MINUTE);
+        recreate(harness.store, restoreKind, harness.restores[0], edit);
+        await harness.advance(MINUTE);
+        assert.equal(outcome(harness.restores[0]), 'Failed Recreated');
+        assert.equal(harness.quorum?.status?.pastRestores?.length, 1);
+      }),
+    );
+  }
+
+  test(
+    'that had completed stays complete',
+    withCluster({ replicas: 1 }, async (harness) => {
+      store(harness);
+      harness.restore('back', KEY);
+      await untilFinished(harness);
+      await harness.advance(MINUTE);
+      recreate(harness.store, restoreKind, harness.restores[0]);
+      await harness.advance(MINUTE);
+      assert.equal(outcome(harness.restores[0]), 'Complete Recreated');
+    }),
+  );
+});
+
+test(
+  'a recreated EtcdDefrag does not run again',
+  withCluster({ replicas: 1 }, async (harness) => {
+    requestDefrag(harness, 'once');
+    await harness.advance(MINUTE);
+    assert.equal(outcome(harness.get(defragKind, 'once')), 'Complete DefragComplete');
+    recreate(harness.store, defragKind, harness.get(defragKind, 'once'));
+    await harness.advance(MINUTE);
+    assert.equal(outcome(harness.get(defragKind, 'once')), 'Complete Recreated');
+    assert.equal(harness.get(defragKind, 'once')?.status?.members, undefined);
+  }),
+);
