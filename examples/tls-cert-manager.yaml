@@ -27,7 +27,7 @@ metadata:
 spec:
   ca: {secretName: etcd-peer-ca}
 ---
-# The CA for server and client certificates. You can also use a separate issuer for each.
+# The CA for server and client certificates. Separate issuers also work, except for etcd's JSON gateway.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

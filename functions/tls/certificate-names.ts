@@ -60,8 +60,9 @@ export const peerNames = (location: ClusterLocation): CertificateNames => ({
 export const MAX_COMMON_NAME_LENGTH = 64;
 
 /**
- * A common name for the members' certificates. etcd treats it as a user name, so it must not be one that anybody would
- * give to a user. Vault also copies it to the alternative names, so it must not be a name of another namespace.
+ * A common name for the members' certificates. etcd's JSON gateway acts as the user of that name, so it must not be one
+ * that anybody would give to a user. Vault also copies it to the alternative names, so it must not be a name of another
+ * namespace.
  */
 export const memberCommonName = (location: ClusterLocation): string =>
   memberWildcards(location).find((name) => name.length <= MAX_COMMON_NAME_LENGTH) ?? 'localhost';
