@@ -7,6 +7,13 @@ const now = Date.UTC(2030, 0, 1);
 const quorum = (replicas: number, status: EtcdQuorum['status']): EtcdQuorum =>
   ({ spec: { replicas, version: '3.6.16', medium: '' }, status }) as EtcdQuorum;
 
+it('exports the counters of failures at zero, so that an alert sees the first one', async () => {
+  const output = await createMetrics().registry.metrics();
+  assert.match(output, /^etcd_operator_passes_total\{outcome="failed"\} 0$/m);
+  assert.match(output, /^etcd_operator_restores_total\{outcome="Failed",reason="SnapshotDamaged"\} 0$/m);
+  assert.match(output, /^etcd_operator_defrags_total\{outcome="Failed",reason="DefragFailed"\} 0$/m);
+});
+
 describe('retained volume metrics', () => {
   it('report the count and total size', async () => {
     const metrics = createMetrics();
@@ -67,7 +74,8 @@ describe('cluster metrics', () => {
 
   it('drop reasons that no cluster reports any more, so that alerts on them resolve', async () => {
     const output = await lines([]);
-    assert.ok(!output.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), output.join('\n'));
+    const gauges = output.filter((line) => !line.includes('_total{'));
+    assert.ok(!gauges.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), gauges.join('\n'));
     assert.ok(output.includes('etcd_operator_oldest_change_seconds 0'));
   });
 });

@@ -12,7 +12,9 @@ import { countCompletions, createBackupMetrics, updateBackupMetrics } from './ba
 const schedule = (name: string, status?: EtcdSnapshotScheduleStatus): Stored<EtcdSnapshotSchedule> =>
   ({ metadata: { name, namespace: 'shop' }, status }) as Stored<EtcdSnapshotSchedule>;
 const metricLines = async (registry: Registry): Promise<string[]> =>
-  (await registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
+  (await registry.metrics())
+    .split('\n')
+    .filter((line) => line.startsWith('etcd_operator_') && !/_total\{.* 0$/.test(line));
 
 describe('backup metrics', () => {
   const nightly = schedule('nightly', {
@@ -37,6 +39,24 @@ describe('backup metrics', () => {
     ]);
     updateBackupMetrics(metrics, []);
     assert.deepEqual(await metricLines(registry), [], 'a deleted schedule has no metrics');
+  });
+
+  test('export the counters at zero, so that an alert sees the first failure', async () => {
+    const registry = new Registry();
+    createBackupMetrics(registry);
+    const output = await registry.metrics();
+    assert.match(output, /^etcd_operator_proofs_total\{outcome="Failed",reason="SnapshotDiffers"\} 0$/m);
+    assert.match(output, /^etcd_operator_snapshots_total\{outcome="Failed",reason="StoreFull"\} 0$/m);
+  });
+
+  test('do not count the result that a recreated snapshot inherits', async () => {
+    const registry = new Registry();
+    const copy = {
+      metadata: { uid: 'new', labels: { 'velero.io/restore-name': 'r' } },
+      spec: {},
+    } as unknown as EtcdSnapshot;
+    countCompletions(createBackupMetrics(registry), copy, { ...copy, status: { phase: 'Failed' } });
+    assert.deepEqual(await metricLines(registry), []);
   });
 
   test('count each completion once, no matter how often the object changes afterwards', async () => {

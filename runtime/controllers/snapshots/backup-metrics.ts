@@ -5,7 +5,10 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
+import { PROOF_VERDICTS } from '../../core/snapshots/proof-plan.ts';
+import { SNAPSHOT_FAILURES } from '../../core/snapshots/snapshot-plan.ts';
 import type { Stored } from '../../ports/kube.ts';
+import { originalOf } from '../origin.ts';
 
 export type BackupMetrics = ReturnType<typeof createBackupMetrics>;
 
@@ -13,7 +16,7 @@ const SCHEDULE = ['namespace', 'schedule'] as const;
 
 export const createBackupMetrics = (registry: Registry) => {
   const registers = [registry];
-  return {
+  const metrics = {
     lastSuccess: new Gauge({
       name: 'etcd_operator_backup_last_success_timestamp_seconds',
       help: "Time of a schedule's last successful snapshot, as a Unix timestamp. Subtract it from time() to get its age. Absent if there is none.",
@@ -51,6 +54,11 @@ export const createBackupMetrics = (registry: Registry) => {
       registers,
     }),
   };
+  // increase() misses the first event of a series that appears with the value 1.
+  metrics.snapshots.inc({ outcome: 'Complete', reason: 'SnapshotStored' }, 0);
+  for (const reason of SNAPSHOT_FAILURES) metrics.snapshots.inc({ outcome: 'Failed', reason }, 0);
+  for (const { result, reason } of PROOF_VERDICTS) metrics.proofs.inc({ outcome: result, reason }, 0);
+  return metrics;
 };
 
 const seconds = (time: string): number => Date.parse(time) / 1_000;
@@ -83,6 +91,8 @@ export const countCompletions = (
   after: EtcdSnapshot | undefined,
 ): void => {
   if (before === undefined || after === undefined) return;
+  // A recreated EtcdSnapshot only gets the results of its original.
+  if (!isFinal(before.status?.phase) && originalOf(after) !== undefined) return;
   const { phase, proof, conditions } = after.status ?? {};
   if (phase !== undefined && isFinal(phase) && !isFinal(before.status?.phase)) {
     const reason = conditions?.find(({ type }) => type === 'Ready')?.reason ?? '';

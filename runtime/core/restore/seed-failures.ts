@@ -25,6 +25,14 @@ const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
   ENOSPC: 'VolumeFull',
 };
 
+/** Every reason that {@link seedFailure} can return. */
+export const SEED_FAILURES: readonly Reason[] = [
+  ...Object.values(REASONS_BY_PREFIX),
+  'OutOfMemory',
+  'SecretMissing',
+  'SeedingFailed',
+];
+
 /** The message has the form `STEP ended with 1: Reason: …`. */
 const parsePrefix = (message: string): string | undefined => /^\S+ ended with \d+: ([A-Za-z]+): /.exec(message)?.[1];
 
