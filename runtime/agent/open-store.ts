@@ -25,6 +25,7 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
     forcePathStyle,
     checksums,
     hasCustomCA: process.env.NODE_EXTRA_CA_CERTS !== undefined,
+    env: process.env,
     ...omitUndefined({ encryption: serverSideEncryption }),
   });
 };

@@ -33,8 +33,11 @@ export type SnapshotStore = {
   /** Returns undefined if there is no such object. */
   find(key: string, call?: StoreCall): Promise<(StoredObject & { readonly owner: string | undefined }) | undefined>;
   list(prefix: string, call?: StoreCall): AsyncIterable<StoredObject>;
-  /** Succeeds even if there is no such object. */
-  remove(key: string, call?: StoreCall): Promise<void>;
+  /**
+   * Succeeds even if there is no such object. A versioned bucket only hides the object. Its versions are never deleted,
+   * because they may be the user's protection against a compromised credential.
+   */
+  remove(key: string, call?: StoreCall): Promise<{ readonly keptAsVersion: boolean }>;
   close(): void;
 };
 
@@ -47,7 +50,7 @@ export const STORE_ERROR_ADVICE = {
   TakenByOther: 'Another snapshot is stored under this key. Choose another key or prefix.',
   Full: 'The store is full. Increase its size or quota, or delete old snapshots.',
   ClockSkew: "The store rejects requests because the node's clock is wrong. Synchronize the clock.",
-  Unreachable: 'The store is unreachable. Check the endpoint, network and certificates.',
+  Unreachable: 'The store is unreachable. Check the endpoint, network, proxy and certificates.',
   Unavailable: 'The store is failing or throttling requests. Check its logs.',
   Refused: 'The store rejected the request. See its response, quoted before this, for the reason.',
 } as const;

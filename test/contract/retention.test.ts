@@ -105,7 +105,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
         remove: async (key, call) => {
           removals += 1;
           if (removals === 2) throw new StoreError('Unavailable', 'remove', '503');
-          await store.remove(key, call);
+          return store.remove(key, call);
         },
       };
       const broken = await applyRetention({ ...order, rules }, breaking, now);

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
+import { forwardProxy, listen } from '../../runtime/adapters/s3/server.fixture.ts';
 import type { FetchRequest } from '../../runtime/agent/fetch-snapshot.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import { WITHOUT_NODE_IDENTITY } from '../../runtime/core/store/s3.ts';
@@ -40,10 +41,11 @@ const recorder = async (
     observed.push({ method: request.method ?? '', url: request.url ?? '', headers: request.headers, body });
     if (request.method === 'POST') {
       response.setHeader('content-type', 'text/xml');
+      if (!body.includes('WebIdentityToken=token-of-the-pod')) response.statusCode = 400;
       response.end(
         body.includes('WebIdentityToken=token-of-the-pod')
           ? '<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>ASSUMED</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>session-of-the-role</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>'
-          : '<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>',
+          : '<ErrorResponse><Error><Code>InvalidIdentityToken</Code><Message>No OpenIDConnect provider found</Message></Error></ErrorResponse>',
       );
       return;
     }
@@ -75,7 +77,9 @@ const checksums = ({ headers }: RecordedRequest): string[] =>
   Object.keys(headers).filter((name) => /^x-amz-(checksum|sdk-checksum|trailer)/.test(name));
 
 describe('a bucket option', () => {
-  test('checksums: by default requests have no checksum header, with WhenSupported they have one', async () => {
+  test('checksums: by default requests have only Content-MD5, with WhenSupported only a newer checksum', async () => {
+    assert.equal((await recordPut({})).headers['content-md5'], 'SfaKXIST7CwL9ImCHCH8Ow==');
+    assert.equal((await recordPut({ checksums: 'WhenSupported' })).headers['content-md5'], undefined);
     assert.deepEqual(checksums(await recordPut({})), []);
     assert.deepEqual(checksums(await recordPut({ checksums: 'WhenRequired' })), []);
     assert.ok(checksums(await recordPut({ checksums: 'WhenSupported' })).length > 0);
@@ -122,14 +126,14 @@ describe('the bundled agent', () => {
       [await agent, 'fetch', '--work', join(directory, 'work')],
       {
         env: {
-          ...env,
           [RESTORE_REQUEST_ENV]: JSON.stringify(order),
           ...Object.fromEntries(WITHOUT_NODE_IDENTITY.map(({ name, value }) => [name, value])),
           AWS_MAX_ATTEMPTS: '1',
+          ...env,
         },
         timeout: 120_000,
       },
-      (_, stdout, stderr) => resolve(`${stdout}${stderr}`),
+      (error, stdout, stderr) => resolve(error?.killed === true ? 'it did not exit' : `${stdout}${stderr}`),
     );
     return promise;
   };
@@ -142,20 +146,66 @@ describe('the bundled agent', () => {
     assert.equal(observed[0]?.headers['x-amz-security-token'], 'the-session');
   });
 
+  /** The variables that the platform gives a Pod whose ServiceAccount has a role. */
+  const withRole = async (sts: string, token = 'token-of-the-pod'): Promise<Record<string, string>> => {
+    await writeFile(join(directory, token), token);
+    return {
+      AWS_ROLE_ARN: 'arn:aws:iam::1:role/etcd',
+      AWS_WEB_IDENTITY_TOKEN_FILE: join(directory, token),
+      AWS_ENDPOINT_URL_STS: sts,
+      AWS_REGION: 'us-east-1',
+    };
+  };
+
   test('exchanges a ServiceAccount token for credentials if the platform provides one', async () => {
     const { port, observed } = await recorder();
-    const token = join(directory, 'token');
-    await writeFile(token, 'token-of-the-pod');
-    const output = await runFetch(`http://127.0.0.1:${port}`, {
-      AWS_ROLE_ARN: 'arn:aws:iam::1:role/etcd',
-      AWS_WEB_IDENTITY_TOKEN_FILE: token,
-      AWS_ENDPOINT_URL_STS: `http://127.0.0.1:${port}`,
-      AWS_REGION: 'us-east-1',
-    });
+    const output = await runFetch(`http://127.0.0.1:${port}`, await withRole(`http://127.0.0.1:${port}`));
     assert.match(output, /NotFound/);
     const storeRequests = observed.filter(({ method }) => method !== 'POST');
     assert.match(storeRequests[0]?.headers.authorization ?? output, /Credential=ASSUMED/);
     assert.equal(storeRequests[0]?.headers['x-amz-security-token'], 'session-of-the-role');
+  });
+
+  test('reports that STS rejected the token', async () => {
+    const server = `http://127.0.0.1:${(await recorder()).port}`;
+    assert.match(
+      await runFetch(server, await withRole(server, 'another-token')),
+      /AccessDenied: .*STS did not issue credentials.*HTTP 400: InvalidIdentityToken.*No OpenIDConnect provider/,
+    );
+  });
+
+  test('reaches STS and the store through a proxy that inspects TLS, if given its CA', async (t) => {
+    const issuer = issue({ subject: 'proxy authority', isCA: true });
+    const forged = issue({ subject: 'any', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'] });
+    const { port } = await recorder((listener) =>
+      createTlsServer({ cert: forged.certificate, key: forged.key }, listener),
+    );
+    const proxy = await forwardProxy(t, port);
+    // Neither port answers, so only the proxy leads to the recorder.
+    const [sts, store] = [await listen(t, createServer()), await listen(t, createServer())];
+    const env = { ...(await withRole(`https://localhost:${sts}`)), https_proxy: proxy.url };
+    assert.match(await runFetch(`https://localhost:${store}`, env), /Unreachable: .*certificate/);
+    const ca = join(directory, 'proxy-ca.crt');
+    await writeFile(ca, issuer.certificate);
+    assert.match(await runFetch(`https://localhost:${store}`, { ...env, NODE_EXTRA_CA_CERTS: ca }), /NotFound/);
+    assert.deepEqual(new Set(proxy.requests), new Set([`CONNECT localhost:${sts}`, `CONNECT localhost:${store}`]));
+  });
+
+  test('asks the Pod Identity agent and the metadata service for credentials without the proxy', async (t) => {
+    const { port, observed } = await recorder();
+    const proxy = await forwardProxy(t, port);
+    const issued = { AccessKeyId: 'LOCAL', SecretAccessKey: 's', Token: 't', Expiration: '2099-01-01T00:00:00Z' };
+    const answer: RequestListener = ({ url = '' }, response) =>
+      response.end(/\/(role|pod)$/.test(url) ? JSON.stringify(issued) : 'role');
+    const local = `http://127.0.0.1:${await listen(t, createServer(answer))}`;
+    for (const source of [
+      { AWS_CONTAINER_CREDENTIALS_FULL_URI: `${local}/pod` },
+      { AWS_EC2_METADATA_SERVICE_ENDPOINT: local, AWS_EC2_METADATA_DISABLED: 'false' },
+    ]) {
+      assert.match(await runFetch(`http://127.0.0.1:${port}`, { ...source, HTTP_PROXY: proxy.url }), /NotFound/);
+      assert.match(observed.splice(0)[0]?.headers.authorization ?? '', /Credential=LOCAL/);
+    }
+    assert.deepEqual(new Set(proxy.requests.map((line) => line.split(' ')[1])), new Set([`127.0.0.1:${port}`]));
   });
 
   test('without credentials, suggests a fix and contacts neither the store nor the metadata service', async () => {

@@ -215,6 +215,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
         const path = resolvePath(key);
         await rm(path, { force: true });
         await rm(`${path}${OWNER}`, { force: true });
+        return { keptAsVersion: false };
       }),
     close: () => undefined,
   };

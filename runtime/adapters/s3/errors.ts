@@ -1,4 +1,8 @@
-/** Classifies S3 and network errors. S3 implementations use different names and codes for the same error. */
+/**
+ * Classifies the errors of S3, STS, proxies and the network. S3 implementations use different names and codes for the
+ * same error.
+ */
+import { STATUS_CODES } from 'node:http';
 import { S3ServiceException } from '@aws-sdk/client-s3';
 import { StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 
@@ -32,37 +36,103 @@ const byName: Record<string, StoreErrorReason> = {
   // The object is archived and must be restored from that storage class first. The status is 403.
   InvalidObjectState: 'Refused',
   PreconditionFailed: 'Refused',
-  InvalidBucketName: 'Refused',
 };
 
 const NO_CREDENTIALS =
   'no credentials for the store: set credentialsSecretRef, or set serviceAccountName to an account with a cloud role. In-memory members require the Secret. The node identity is used only if the operator runs with --node-identity';
 
-const classifyStatus = (status = 500): StoreErrorReason => {
+const classifyStatus = (status: number): StoreErrorReason => {
   if (status === 404) return 'NotFound';
   if (status === 401 || status === 403) return 'AccessDenied';
   if (status === 507) return 'Full';
   return status === 408 || status === 429 || status >= 500 ? 'Unavailable' : 'Refused';
 };
 
+/** The fields that the SDK adds to an error once it has a response. */
+type ResponseError = Error & {
+  readonly $metadata?: { readonly httpStatusCode?: number };
+  /** Set if the body was parsed as an error of the service. */
+  readonly $fault?: string;
+  readonly $response?: { readonly headers?: Readonly<Record<string, string>>; readonly body?: unknown };
+};
+
+/** Returns undefined if there was no response. */
+export const httpStatus = (error: unknown): number | undefined => (error as ResponseError).$metadata?.httpStatusCode;
+
+/** Recognizes a proxy's failure to open a tunnel. There is no status if it did not respond. */
+export const tunnelFailure = (error: unknown): { readonly status: number | undefined } | undefined => {
+  const { code, statusCode } = (error ?? {}) as { readonly code?: unknown; readonly statusCode?: number };
+  return code === 'ERR_PROXY_TUNNEL' ? { status: statusCode } : undefined;
+};
+
+const PROXY_LOGIN = "if it needs a login, check the operator's --store-proxy-secret and that Secret in this namespace";
+
+/** Advice for the statuses of a proxy or gateway. Some proxies answer a wrong password with 401. */
+const HINTS: Readonly<Record<number, string>> = {
+  401: PROXY_LOGIN,
+  407: PROXY_LOGIN,
+  413: 'raise its limit on request bodies, because parts have 8 MiB or more',
+};
+
+const describeStatus = (status: number): string => `HTTP ${status} ${STATUS_CODES[status] ?? ''}`.trim();
+
+/**
+ * A 403 or 404 that does not come from the store says nothing about the credentials or the object. It must neither end
+ * the Job's retries nor make a snapshot count as missing.
+ */
+const fromIntermediary = (status: number, source: string, action: string, error: Error): StoreError => {
+  const reason = classifyStatus(status);
+  const isAboutRequest = reason === 'AccessDenied' || reason === 'NotFound';
+  const detail = `${describeStatus(status)} from ${source}${status in HINTS ? `: ${HINTS[status]}` : ''}`;
+  return new StoreError(isAboutRequest ? 'Refused' : reason, action, detail, error);
+};
+
+/** A response to HEAD has no body, so it cannot be told from one of the store. */
+const isForeignResponse = ({ $fault, $response }: ResponseError): boolean => {
+  const method = ($response?.body as { readonly req?: { readonly method?: string } } | undefined)?.req?.method;
+  return $fault === undefined || (method !== 'HEAD' && /html/i.test($response?.headers?.['content-type'] ?? ''));
+};
+
+/** STS is the only other service that the client calls, to exchange a ServiceAccount's token for credentials. */
+const fromSts = (status: number, action: string, error: Error): StoreError => {
+  const isTemporary =
+    classifyStatus(status) === 'Unavailable' || /^(IDPCommunicationError|Throttling)/.test(error.name);
+  const detail = `STS did not issue credentials for the ServiceAccount's role: HTTP ${status}: ${error.name}: ${error.message}`;
+  return new StoreError(isTemporary ? 'Unavailable' : 'AccessDenied', action, detail, error);
+};
+
+const fromResponse = (status: number, action: string, error: ResponseError): StoreError => {
+  const named = byName[error.name];
+  // Some stores label their XML as HTML. The SDK invents the name NotFound for any 404.
+  const isKnownCode = named !== undefined && error.name !== 'NotFound';
+  // S3 uses neither of these statuses, so they identify an intermediary even without a body.
+  if (!isKnownCode && (status === 407 || status === 413 || isForeignResponse(error))) {
+    return fromIntermediary(status, 'a proxy or gateway', action, error);
+  }
+  if (!(error instanceof S3ServiceException)) return fromSts(status, action, error);
+  // A HEAD response has no body and therefore no message.
+  const message = error.message === '' || error.message === 'UnknownError' ? '' : `: ${error.message}`;
+  if (named !== undefined) return new StoreError(named, action, `${error.name}${message}`, error);
+  const detail = message === '' ? describeStatus(status) : `HTTP ${status}: ${error.name}${message}`;
+  return new StoreError(classifyStatus(status), action, detail, error);
+};
+
+const isConnectionError = (error: ResponseError): boolean =>
+  error.$fault === undefined && ('code' in error || error.name === 'TimeoutError');
+
 /** Converts S3 and network errors to a StoreError. Errors thrown by the uploaded stream are returned unchanged. */
 export const toStoreError = (error: unknown, action: string): unknown => {
-  if (error instanceof StoreError || !(error instanceof Error)) return error;
+  if (error instanceof StoreError || !(error instanceof Error) || error.name === 'AbortError') return error;
   if (error.name === 'CredentialsProviderError') {
     return new StoreError('AccessDenied', action, `${NO_CREDENTIALS} (${error.message})`, error);
   }
-  const named = byName[error.name];
-  if (named !== undefined) {
-    const detail = error.message === '' || error.message === 'UnknownError' ? '' : `: ${error.message}`;
-    return new StoreError(named, action, `${error.name}${detail}`, error);
-  }
-  if (error instanceof S3ServiceException) {
-    const status = error.$metadata.httpStatusCode;
-    // A HEAD response has no body and therefore no message.
-    const detail = error.message === 'UnknownError' ? '' : `: ${error.name}: ${error.message}`;
-    return new StoreError(classifyStatus(status), action, `HTTP ${status ?? '?'}${detail}`, error);
-  }
-  if (error.name === 'AbortError') return error;
+  const status = httpStatus(error);
+  // The connection can also fail after the status, while the body is being read.
+  if (status !== undefined && !isConnectionError(error)) return fromResponse(status, action, error);
+  const tunnel = tunnelFailure(error);
+  if (tunnel?.status !== undefined) return fromIntermediary(tunnel.status, 'the proxy', action, error);
+  // The SDK checks the name before it sends anything.
+  if (error.name === 'InvalidBucketName') return new StoreError('Refused', action, String(error), error);
   const code = 'code' in error ? error.code : undefined;
   // Node.js rejected the header that contains the access key.
   if (code === 'ERR_INVALID_CHAR') {
@@ -77,7 +147,7 @@ export const toStoreError = (error: unknown, action: string): unknown => {
       error,
     );
   }
-  if ('code' in error || error.name === 'TimeoutError' || '$metadata' in error) {
+  if (isConnectionError(error) || '$metadata' in error) {
     // If a host has several addresses, the error has no message of its own but wraps one error per address.
     const detail =
       error instanceof AggregateError ? error.errors.map((one: Error) => one.message).join('; ') : error.message;

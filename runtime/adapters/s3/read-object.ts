@@ -5,10 +5,7 @@ import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest, toBucketError } from './bucket.ts';
-
-/** Delay before resuming an interrupted transfer. It doubles after each attempt that makes no progress. */
-const RESUME_DELAY_MS = 250;
-const MAX_PAUSE_MS = 10_000;
+import { pauseMs } from './retries.ts';
 
 async function* readBody(
   bucket: Bucket,
@@ -62,7 +59,7 @@ export async function* readObject(
       if (!isInterrupted || received === 0n || objectInfo?.tag === undefined) throw error;
       stalledAttempts = received > before ? 0 : stalledAttempts + 1;
       if (stalledAttempts >= bucket.maxAttempts) throw error;
-      await pause(Math.min(RESUME_DELAY_MS * 2 ** stalledAttempts, MAX_PAUSE_MS), undefined, { ...call });
+      await pause(pauseMs(stalledAttempts), undefined, { ...call });
     }
   }
 }

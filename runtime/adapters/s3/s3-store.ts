@@ -1,6 +1,5 @@
 /** Stores snapshots in an S3 bucket, allowing for the differences between S3 implementations. */
 
-import { Agent } from 'node:https';
 import {
   DeleteObjectCommand,
   HeadObjectCommand,
@@ -11,7 +10,10 @@ import {
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest } from './bucket.ts';
+import { type Environment, readProxyEnv } from './proxy.ts';
 import { readObject } from './read-object.ts';
+import { ATTEMPTS, retryStrategy } from './retries.ts';
+import { transportConfig, writeInSlices } from './transport.ts';
 import { storeObject } from './upload.ts';
 
 export type S3Destination = {
@@ -21,6 +23,8 @@ export type S3Destination = {
   readonly forcePathStyle?: boolean | undefined;
   /** Whether the process trusts a user-provided CA bundle, which may contain an intermediate CA without its root. */
   readonly hasCustomCA?: boolean | undefined;
+  /** The variables that may name a proxy, such as `HTTPS_PROXY`. */
+  readonly env?: Environment | undefined;
   /** Defaults to the SDK's credential chain (workload identity, environment). */
   readonly credentials?:
     | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string | undefined }
@@ -31,23 +35,12 @@ export type S3Destination = {
 };
 
 const OWNER = 'etcd-snapshot-uid';
-/** With the SDK's backoff these attempts span about ten seconds, enough for a server to restart. */
-const ATTEMPTS = 8;
 /** Socket idle timeout. */
 const IDLE_TIMEOUT_MS = 30_000;
 /** Some servers assemble all parts of a large object before responding, and a shorter timeout would waste that work. */
 const COMPLETE_IDLE_TIMEOUT_MS = 600_000;
-const COMPLETE_ATTEMPTS = 3;
 /** Reasons for which a HEAD request can fail without details, because its response has no body. */
 const REASONS_WITHOUT_DETAILS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
-
-const requestHandler = (to: S3Destination, socketTimeout: number): NonNullable<S3ClientConfig['requestHandler']> => ({
-  // The SDK has no timeout by default, and its `requestTimeout` option only logs a warning.
-  connectionTimeout: 5_000,
-  socketTimeout,
-  // Pass an agent rather than options, which the SDK would drop for bodies of 2 MiB or more.
-  ...(to.hasCustomCA === true ? { httpsAgent: new Agent({ keepAlive: true, allowPartialTrustChain: true }) } : {}),
-});
 
 const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): Bucket => {
   const checksums = to.checksums === 'WhenSupported' ? 'WHEN_SUPPORTED' : 'WHEN_REQUIRED';
@@ -55,10 +48,8 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
     endpoint: to.endpoint,
     region: to.region ?? 'us-east-1',
     forcePathStyle: to.forcePathStyle ?? true,
-    maxAttempts,
     requestChecksumCalculation: checksums,
     responseChecksumValidation: checksums,
-    requestHandler: requestHandler(to, silenceMs),
     ...(to.credentials === undefined
       ? {}
       : {
@@ -69,12 +60,17 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
           },
         }),
   };
-  const client = new S3Client(config);
-  const longTimeoutClient = new S3Client({
-    ...config,
-    maxAttempts: Math.min(maxAttempts, COMPLETE_ATTEMPTS),
-    requestHandler: requestHandler(to, Math.max(silenceMs, COMPLETE_IDLE_TIMEOUT_MS)),
-  });
+  const route = { hasCustomCA: to.hasCustomCA === true, proxyEnv: readProxyEnv(to.env ?? {}, to.endpoint) };
+  const createClient = (idleMs: number): S3Client =>
+    new S3Client({
+      ...config,
+      ...transportConfig(route, idleMs),
+      maxAttempts,
+      retryStrategy: retryStrategy(maxAttempts),
+    });
+  const client = createClient(silenceMs);
+  writeInSlices(client);
+  const longTimeoutClient = createClient(Math.max(silenceMs, COMPLETE_IDLE_TIMEOUT_MS));
   return {
     name: to.bucket,
     client,
@@ -171,14 +167,16 @@ export const createS3Store = (
       } while (token !== undefined);
     },
     remove: async (key, call) => {
-      await runRequest(
+      const deleted = await runRequest(
         bucket,
         `delete ${key}`,
         (http) => client.send(new DeleteObjectCommand({ Bucket, Key: key }), http),
         call,
       ).catch((error: unknown) => {
         if (!(error instanceof StoreError && error.reason === 'NotFound')) throw error;
+        return undefined;
       });
+      return { keptAsVersion: deleted?.DeleteMarker === true };
     },
     close: () => {
       client.destroy();

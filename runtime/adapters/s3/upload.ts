@@ -1,4 +1,5 @@
 /** Uploads a database to a bucket, as a multipart upload if it is large, and removes the parts on failure. */
+import { hash } from 'node:crypto';
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
@@ -6,12 +7,12 @@ import {
   CreateMultipartUploadCommand,
   ListMultipartUploadsCommand,
   PutObjectCommand,
-  S3ServiceException,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import type { StoreCall } from '../../ports/snapshot-store.ts';
 import { rechunk } from '../rechunk.ts';
 import { type Bucket, httpOptions, runRequest, toBucketError } from './bucket.ts';
+import { httpStatus } from './errors.ts';
 
 const MIB = 1024 * 1024;
 const MIN_PART = 8 * MIB;
@@ -42,8 +43,7 @@ const abortIncompleteUploads = async (bucket: Bucket, key: string, call: StoreCa
       if (Key === key) await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
     }
   } catch (error) {
-    if (!(error instanceof S3ServiceException))
-      throw toBucketError(bucket, error, `abort incomplete uploads of ${key}`);
+    if (httpStatus(error) === undefined) throw toBucketError(bucket, error, `abort incomplete uploads of ${key}`);
   }
 };
 
@@ -61,6 +61,13 @@ type Upload = {
 const send = <T>({ bucket, object, call }: Upload, work: Parameters<typeof runRequest<T>>[2]): Promise<T> =>
   runRequest(bucket, `store ${object.Key}`, work, call);
 
+/**
+ * A bucket with Object Lock rejects data without a checksum. `Content-MD5` is the one that every S3 server accepts, but
+ * some reject it next to another.
+ */
+const withChecksum = ({ checksum }: Bucket, Body: Uint8Array): { Body: Uint8Array; ContentMD5?: string } =>
+  checksum.ChecksumAlgorithm === undefined ? { Body, ContentMD5: hash('md5', Body, 'base64') } : { Body };
+
 const startMultipartUpload = async (upload: Upload): Promise<string | undefined> => {
   const { bucket, object, Metadata } = upload;
   const command = new CreateMultipartUploadCommand({ ...object, Metadata, ...bucket.encryption, ...bucket.checksum });
@@ -68,7 +75,12 @@ const startMultipartUpload = async (upload: Upload): Promise<string | undefined>
 };
 
 const sendPart = async (upload: Upload, Body: Uint8Array, PartNumber: number): Promise<CompletedPart> => {
-  const command = new UploadPartCommand({ ...upload.object, UploadId: upload.id, PartNumber, Body });
+  const command = new UploadPartCommand({
+    ...upload.object,
+    UploadId: upload.id,
+    PartNumber,
+    ...withChecksum(upload.bucket, Body),
+  });
   const { ETag, ChecksumCRC32 } = await send(upload, (http) => upload.bucket.client.send(command, http));
   return { PartNumber, ETag, ChecksumCRC32 };
 };
@@ -78,7 +90,12 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize
   for await (const { bytes, last } of rechunk(body, partSize, CONCURRENT_PARTS + 1)) {
     call?.signal?.throwIfAborted();
     if (last && parts.length === 0) {
-      const command = new PutObjectCommand({ ...object, Metadata, ...bucket.encryption, Body: bytes });
+      const command = new PutObjectCommand({
+        ...object,
+        Metadata,
+        ...bucket.encryption,
+        ...withChecksum(bucket, bytes),
+      });
       await send(upload, (http) => bucket.client.send(command, http));
       return;
     }

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe, type TestContext, test } from 'node:test';
+import { inspect } from 'node:util';
+import { PROXY_LOGIN_ENV } from '../../core/store/proxy.ts';
+import { type Environment, readProxyEnv } from './proxy.ts';
+import { forwardProxy, listen, openStore } from './server.fixture.ts';
+
+/** An empty bucket and a proxy in front of it. */
+const setUp = async (t: TestContext) => {
+  const port = await listen(
+    t,
+    createServer((_, response) => response.writeHead(404).end()),
+  );
+  const proxy = await forwardProxy(t, port);
+  /** Looks up an object, and returns what the proxy saw of it. */
+  const proxied = async (env: Environment, host = '127.0.0.1'): Promise<readonly string[]> => {
+    const before = proxy.requests.length;
+    assert.equal(await openStore(t, { endpoint: `http://${host}:${port}`, env }).find('a.db'), undefined);
+    return proxy.requests.slice(before).map((line) => line.replace(`:${port}`, ''));
+  };
+  return { port, proxy, proxied };
+};
+
+describe('the proxy variables', () => {
+  test('apply in both letter cases, with or without a scheme, and only to their own protocol', async (t) => {
+    const { proxy, proxied } = await setUp(t);
+    assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url }), ['HEAD 127.0.0.1']);
+    assert.deepEqual(await proxied({ http_proxy: proxy.url.replace('http://', '') }), ['HEAD 127.0.0.1']);
+    assert.deepEqual(await proxied({ HTTPS_PROXY: proxy.url }), []);
+    assert.deepEqual(await proxied({ HTTP_PROXY: '' }), []);
+  });
+
+  test('exempt the hosts, addresses and CIDRs in NO_PROXY', async (t) => {
+    const { port, proxy, proxied } = await setUp(t);
+    for (const list of ['*', '127.0.0.1', `127.0.0.1:${port}`, '.svc, 127.0.0.0/8']) {
+      assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url, no_proxy: list }), [], list);
+    }
+    assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url, NO_PROXY: 'localhost' }, 'localhost'), []);
+    for (const list of ['10.0.0.0/8', '127.0.0.1:1', '127.0.0.0/99,::/0,a/b,127.0.0.0/', 'host']) {
+      assert.equal((await proxied({ HTTP_PROXY: proxy.url, NO_PROXY: list })).length, 1, list);
+    }
+  });
+
+  test('let a domain in NO_PROXY match its subdomains, and a CIDR an IPv6 address', () => {
+    const env = { HTTPS_PROXY: 'proxy:3128', NO_PROXY: 'cluster.local,.svc,fd00::/8' };
+    assert.equal(readProxyEnv(env, 'https://[fd00::1]:9000')?.NO_PROXY, '.cluster.local,.svc,fd00::1');
+  });
+
+  test('take a login from the URL or from the Secret, with any characters', async (t) => {
+    const { proxy, proxied } = await setUp(t);
+    assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url.replace('//', '//me:a%40b@') }), ['HEAD 127.0.0.1 me:a@b']);
+    const login = { [PROXY_LOGIN_ENV.username]: 'corp\\me', [PROXY_LOGIN_ENV.password]: '100%@:/#\n' };
+    assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url, ...login }), ['HEAD 127.0.0.1 corp\\me:100%@:/#']);
+  });
+
+  test('are rejected if they are unusable, without quoting the password', () => {
+    for (const url of ['socks5://me:hunter2@proxy', 'http://me:hunter2@proxy:port', 'http://me:hunter2%@proxy']) {
+      assert.throws(
+        () => readProxyEnv({ https_proxy: url }, 'https://s3'),
+        (error) => /use the proxy in HTTPS_PROXY/.test(String(error)) && !inspect(error).includes('hunter2'),
+      );
+    }
+  });
+});
+
+describe('a proxy that refuses a tunnel', () => {
+  test('is retried only after a server error, and is reported with its status but not its password', async (t) => {
+    const { port, proxy } = await setUp(t);
+    proxy.refusals.push(503, 407, 407);
+    const env = { HTTPS_PROXY: proxy.url.replace('//', '//me:hunter2@') };
+    const store = openStore(t, { endpoint: `https://127.0.0.1:${port}`, env }, {});
+    await assert.rejects(store.remove('a.db'), (error) => {
+      assert.match(
+        String(error),
+        /Refused: delete a\.db in bucket etcd: HTTP 407 Proxy Authentication Required from the proxy/,
+      );
+      return !inspect(error, { depth: 9 }).includes('hunter2');
+    });
+    assert.equal(proxy.requests.length, 2);
+  });
+});
