@@ -65,14 +65,21 @@ const runRetention = async (of: {
   readonly signal: AbortSignal;
 }): Promise<NonNullable<EtcdSnapshotStatus['retention']>> => {
   try {
-    const { removed, count, sizeBytes, oldest, error } = await applyRetention(of.order, of.store, Date.now(), {
-      signal: of.signal,
-    });
+    const { removed, count, sizeBytes, oldest, noncurrentBytes, unreadable, error } = await applyRetention(
+      of.order,
+      of.store,
+      Date.now(),
+      {
+        signal: of.signal,
+      },
+    );
     return {
       removed: [...removed],
       count,
       sizeBytes: Number(sizeBytes),
       ...omitUndefined({ oldest }),
+      ...(noncurrentBytes === 0n ? {} : { noncurrentBytes: Number(noncurrentBytes) }),
+      ...(unreadable === 0 ? {} : { unreadable }),
       ...(error === undefined ? {} : { error: error.message.slice(0, 500) }),
     };
   } catch (error) {

@@ -140,6 +140,17 @@ describe('kubectl etcd snapshot prove', () => {
 });
 
 describe('kubectl etcd snapshot list', () => {
+  it('reports what the last retention run could not free, read or delete, but not earlier runs', async () => {
+    const api = withCluster();
+    const retention = { noncurrentBytes: 2 ** 30, unreadable: 2, error: 'AccessDenied: delete a.db' };
+    put(api, 'first', { ...complete, retention });
+    const list = async () => (await runAs(api, snapshotListCommand, { name: 'demo' })).output.replaceAll(/\s+/g, ' ');
+    assert.match(await list(), /Retention after first: 1(\.0)? GiB was deleted but not freed.*lifecycle rule/);
+    assert.match(await list(), /cannot be read: 2 .*AccessDenied: delete a\.db/);
+    put(api, 'second', { ...complete, retention: { count: 2 }, completionTime: '2026-01-01T00:20:00Z' });
+    assert.doesNotMatch(await list(), /Retention/);
+  });
+
   it('lists the newest first, and exits with 2 if that one is unusable', async () => {
     const api = withCluster();
     put(api, 'old', complete, { creationTimestamp: '2026-01-01T00:00:00Z' });

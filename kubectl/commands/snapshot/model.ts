@@ -4,9 +4,13 @@
 
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type {
+  EtcdSnapshot,
+  EtcdSnapshotDestination,
+  EtcdSnapshotStatus,
+} from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { ANNOTATIONS, API_VERSION, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, GROUP, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
@@ -35,6 +39,15 @@ export type SnapshotInfo = {
 export const takeCommand = (cluster: string, etcdCluster: EtcdCluster | undefined, snapshot = ''): string =>
   `etcd snapshot take ${cluster}${snapshot === '' ? '' : ` ${snapshot}`}${etcdCluster?.spec.backup === undefined ? ' --pvc VOLUMECLAIM' : ''}`;
 
+/** What the last retention run of a schedule could not free, read or delete. */
+export type RetentionNote = Pick<
+  NonNullable<EtcdSnapshotStatus['retention']>,
+  'noncurrentBytes' | 'unreadable' | 'error'
+> & {
+  /** The snapshot after which it ran. */
+  readonly snapshot: string;
+};
+
 export type SnapshotList = {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'SnapshotList';
@@ -44,6 +57,8 @@ export type SnapshotList = {
   readonly cluster?: string;
   /** Newest first. */
   readonly items: readonly SnapshotInfo[];
+  /** Absent if there is nothing to report. */
+  readonly retention?: readonly RetentionNote[];
 };
 
 const findCondition = ({ status }: EtcdSnapshot, type: string) =>
@@ -81,22 +96,40 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
 
 const createdAt = ({ metadata }: EtcdSnapshot): number => Date.parse(metadata.creationTimestamp ?? '');
 
+const completedAt = ({ status }: EtcdSnapshot): number => Date.parse(status?.completionTime ?? '');
+
+const retentionNotes = (snapshots: readonly EtcdSnapshot[]): readonly RetentionNote[] => {
+  const scheduled = snapshots
+    .filter(({ status }) => status?.retention !== undefined)
+    .toSorted((a, b) => completedAt(b) - completedAt(a));
+  const bySchedule = Map.groupBy(scheduled, ({ metadata }) => metadata.labels?.[`${GROUP}/snapshot-schedule`]);
+  return [...bySchedule.values()].flatMap(([newest]) => {
+    const { noncurrentBytes, unreadable, error } = newest?.status?.retention ?? {};
+    const note = omitUndefined({ noncurrentBytes, unreadable, error });
+    return Object.keys(note).length === 0 ? [] : [{ snapshot: newest?.metadata.name ?? '', ...note }];
+  });
+};
+
 export const buildSnapshotList = (
   snapshots: readonly EtcdSnapshot[],
   namespace: string,
   cluster: string | undefined,
   now: number,
-): SnapshotList => ({
-  apiVersion: OUTPUT_VERSION,
-  kind: 'SnapshotList',
-  namespace,
-  at: new Date(now).toISOString(),
-  ...omitUndefined({ cluster }),
-  items: snapshots
+): SnapshotList => {
+  const newestFirst = snapshots
     .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
-    .toSorted((a, b) => createdAt(b) - createdAt(a))
-    .map(snapshotInfo),
-});
+    .toSorted((a, b) => createdAt(b) - createdAt(a));
+  const retention = retentionNotes(newestFirst);
+  return {
+    apiVersion: OUTPUT_VERSION,
+    kind: 'SnapshotList',
+    namespace,
+    at: new Date(now).toISOString(),
+    ...omitUndefined({ cluster }),
+    items: newestFirst.map(snapshotInfo),
+    ...(retention.length === 0 ? {} : { retention }),
+  };
+};
 
 /** Whether the snapshot is complete and has not failed a restore test. */
 export const isUsable = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';

@@ -3,7 +3,7 @@
 import { formatBytes } from '../../../api/bytes.ts';
 import { formatCause } from '../../cluster/status-text.ts';
 import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';
-import { isUsable, type SnapshotInfo, type SnapshotList } from './model.ts';
+import { isUsable, type RetentionNote, type SnapshotInfo, type SnapshotList } from './model.ts';
 
 export const formatProof = ({ proof }: SnapshotInfo, now: number): string => {
   if (proof === undefined) return 'none';
@@ -33,6 +33,14 @@ const snapshotRow = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => 
   proofText(one, now),
 ];
 
+const retentionLines = ({ snapshot, noncurrentBytes, unreadable, error }: RetentionNote): string[] =>
+  [
+    noncurrentBytes !== undefined &&
+      `${formatBytes(noncurrentBytes)} was deleted but not freed, because the bucket is versioned. It needs a lifecycle rule that expires noncurrent versions: docs/guides/backup.md#versioned-and-locked-buckets`,
+    unreadable !== undefined && `skipped snapshots whose manifest cannot be read: ${unreadable}`,
+    error,
+  ].flatMap((line) => (typeof line === 'string' ? [`Retention after ${snapshot}: ${line}`] : []));
+
 /** `kubectl` builds full command lines for the user to copy. */
 export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: string) => string): string => {
   const { items, cluster, namespace } = list;
@@ -51,6 +59,7 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
     items.flatMap((one) =>
       one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${formatCause(now, one.problem)}`], 'warn'),
     ),
+    (list.retention ?? []).flatMap(retentionLines).flatMap((line) => labelled(page, '', [line], 'warn')),
     good === undefined
       ? [`None of these snapshots is usable. ${take}`]
       : good.proof === undefined

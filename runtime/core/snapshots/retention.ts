@@ -29,7 +29,8 @@ export type RetentionRules = {
   readonly maxTotalBytes?: bigint | undefined;
 };
 
-export type RetentionResult = { readonly keep: readonly StoredSnapshot[]; readonly remove: readonly StoredSnapshot[] };
+/** Both lists are sorted newest first. */
+export type RetentionResult<T extends StoredSnapshot> = { readonly keep: readonly T[]; readonly remove: readonly T[] };
 
 const DAY_MS = 86_400_000;
 
@@ -58,12 +59,12 @@ const newerFirst = (a: StoredSnapshot, b: StoredSnapshot): number => b.takenAt -
  * always kept, so that no rule can delete the last backup. A manifest without its database is deleted, unless there is
  * no complete snapshot at all.
  */
-export const selectRetained = (
-  stored: readonly StoredSnapshot[],
+export const selectRetained = <T extends StoredSnapshot>(
+  stored: readonly T[],
   of: { readonly schedule: string; readonly clusterUID: string },
   rules: RetentionRules,
   now: number,
-): RetentionResult => {
+): RetentionResult<T> => {
   const own = stored
     .filter(({ schedule, clusterUID }) => schedule === of.schedule && clusterUID === of.clusterUID)
     .toSorted(newerFirst);
@@ -73,7 +74,7 @@ export const selectRetained = (
 
   const { keepLast, keepDaily, keepWeekly, maxAgeMs, maxTotalBytes } = rules;
   const selective = keepLast !== undefined || keepDaily !== undefined || keepWeekly !== undefined;
-  const wanted = new Set(
+  const wanted = new Set<StoredSnapshot>(
     selective
       ? [
           ...complete.slice(0, keepLast ?? 0),
