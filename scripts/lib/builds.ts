@@ -60,6 +60,9 @@ const kubernetesPrograms = [
 ];
 const corednsRelease = `https://github.com/coredns/coredns/releases/download/v${versions.coredns}`;
 
+const minioTag = versions.minio.replace(/^(\d+)\.(\d+)\.(\d+)\.(\d+)\.(\d+)\.(\d+)$/, 'RELEASE.$1-$2-$3T$4-$5-$6Z');
+const minioFile = `https://github.com/minio/minio/releases/download/${minioTag}/minio.linux-${architecture}.${minioTag}`;
+
 const argocdModule = 'github.com/argoproj/argo-cd/v3';
 
 export const builds = {
@@ -122,6 +125,14 @@ export const builds = {
     version: versions.versitygw,
     graph: { name: 'versitygw', modules: [`github.com/versity/versitygw@v${versions.versitygw}`] },
     programs: { versitygw: 'github.com/versity/versitygw/cmd/versitygw' },
+  },
+  minio: {
+    name: 'minio',
+    version: versions.minio,
+    graph: { name: 'minio', modules: [`github.com/minio/minio@${minioTag}`] },
+    programs: { minio: 'github.com/minio/minio' },
+    published: [{ url: minioFile, sha256: `${minioFile}.sha256sum`, listedAs: `minio.${minioTag}`, holds: 'minio' }],
+    conda: ['minio-server'],
   },
   fluxStatus: {
     name: 'flux-status',

@@ -57,6 +57,12 @@ describe('download', async () => {
     assert.equal((await stat(join(into, 'our-tool'))).mode & 0o777, 0o755);
   });
 
+  test('finds a checksum that is listed under another name', async () => {
+    files.set('/example.org/v1/tool', 'program').set('/example.org/v1/tool.sha256', `${digestOf('program')} tool.v1`);
+    assert.equal(await fetched(tool), false);
+    assert.equal(await fetched({ ...tool, listedAs: 'tool.v1' }), true);
+  });
+
   test('extracts the named binaries from an archive', async () => {
     await mkdir(join(directory, 'pack'));
     await writeFile(join(directory, 'pack/tool'), 'packed');

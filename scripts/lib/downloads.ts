@@ -16,6 +16,8 @@ export type Published = {
   readonly url: string;
   /** The URL of the file's SHA-256, either alone or in a `sha256sum` list. */
   readonly sha256: string;
+  /** The file's name in that list, if it differs from the name in its URL. */
+  readonly listedAs?: string;
   /**
    * Binary names in the cache, mapped to their paths in the archive. A string means that the file itself is that
    * binary.
@@ -63,13 +65,13 @@ class Unavailable extends Error {
 }
 
 async function fetchOne(
-  { url, sha256, holds }: Published,
+  { url, sha256, listedAs, holds }: Published,
   directory: string,
   mirror: string | undefined,
   progress: Progress,
 ): Promise<void> {
   const name = url.slice(url.lastIndexOf('/') + 1);
-  const wanted = digestFor(name, await (await get(sha256, mirror, FIRST_ANSWER_MS)).text());
+  const wanted = digestFor(listedAs ?? name, await (await get(sha256, mirror, FIRST_ANSWER_MS)).text());
   if (wanted === undefined) throw new Unavailable(`${sha256} has no SHA-256 of ${name}`);
   progress(`downloading ${url}`);
   const path = join(directory, `${name}.download`);

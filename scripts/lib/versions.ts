@@ -13,6 +13,8 @@ export const versions = {
   /** The newest minor version that uses the same Kubernetes libraries, so that Go compiles them only once. */
   certManager: '1.20.2',
   versitygw: '1.8.0',
+  /** The release tag `RELEASE.2025-01-20T14-49-07Z`, as conda-forge writes it. */
+  minio: '2025.01.20.14.49.07',
   argocd: '3.6.1',
   /** `github.com/fluxcd/pkg/runtime`, which Flux uses to evaluate object health. Later versions need a newer Go. */
   fluxRuntime: '0.117.0',
