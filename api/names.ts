@@ -42,6 +42,8 @@ export const LABELS = {
   certificate: `${GROUP}/certificate`,
   /** Name of the EtcdCluster, on its snapshot Jobs and their Pods. */
   snapshotOf: `${GROUP}/snapshot-of`,
+  /** On an EtcdSnapshot: the name of the EtcdSnapshotSchedule that created it. */
+  schedule: `${GROUP}/snapshot-schedule`,
   /** On a retained volume: the name of the deleted cluster. Replaces {@link LABELS.cluster}. */
   retained: `${GROUP}/retained-from`,
   /**

@@ -329,7 +329,7 @@ export const REASONS = {
   StoreClockSkew:
     "The store rejects requests because the node's clock is wrong. Correct the clock. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.",
   StoreUnreachable:
-    'The store is still unreachable or failing after several retries. Check the endpoint, network and certificates. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.',
+    'The store is still unreachable or failing after several retries. Check the endpoint, network, proxy and certificates. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.',
   StoreRefused: 'The store rejected the request. Fix the cause in the message, then create a new EtcdSnapshot.',
 
   // Composition functions

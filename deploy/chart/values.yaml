@@ -56,7 +56,7 @@ nodeIdentity: false
 storeProxy:
   # Such as http://proxy.example.org:3128, without credentials. No proxy is used if empty.
   url: ""
-  # Domains and CIDRs that are reached directly. Defaults to [localhost, .svc, .cluster.local].
+  # Domains and CIDRs that are reached directly. Defaults to localhost, .svc and the cluster domain.
   noProxy: []
   # A Secret with the keys username and password, in the namespace of each cluster that needs the proxy.
   secretName: ""

@@ -190,6 +190,17 @@ describe('a value', async () => {
       },
     ],
     [
+      ['clusterDomain=corp.test', 'storeProxy.url=http://proxy:3128'],
+      {
+        [`${step}.3.input.clusterDomain`]: 'corp.test',
+        [`${baseline}.limits.certificateNames.1`]: '*.{namespace}.svc.corp.test',
+        [`${runtime}.containers.0.args`]: [
+          '--store-proxy=http://proxy:3128',
+          '--store-no-proxy=localhost,.svc,.corp.test',
+        ],
+      },
+    ],
+    [
       ['platformUserIDs=true'],
       {
         [`${runtime}.containers.0.args`]: ['--platform-user-ids'],

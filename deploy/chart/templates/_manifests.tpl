@@ -40,7 +40,8 @@
 {{- if $values.platformUserIDs }}{{ $args = append $args "--platform-user-ids" }}{{ end }}
 {{- $proxy := $values.storeProxy | default dict }}
 {{- with $proxy.url }}{{ $args = append $args (printf "--store-proxy=%s" .) }}{{ end }}
-{{- with $proxy.noProxy }}{{ $args = append $args (printf "--store-no-proxy=%s" (join "," .)) }}{{ end }}
+{{- $direct := and $proxy.url $values.clusterDomain (list "localhost" ".svc" (printf ".%s" $values.clusterDomain)) }}
+{{- with $proxy.noProxy | default $direct }}{{ $args = append $args (printf "--store-no-proxy=%s" (join "," .)) }}{{ end }}
 {{- with $proxy.secretName }}{{ $args = append $args (printf "--store-proxy-secret=%s" .) }}{{ end }}
 {{- with $args }}{{ $_ := set $container "args" . }}{{ end }}
 {{- $env := concat $container.env $values.runtime.env }}

@@ -10,7 +10,7 @@ import type {
   EtcdSnapshotStatus,
 } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { ANNOTATIONS, API_VERSION, GROUP, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, LABELS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
@@ -102,7 +102,7 @@ const retentionNotes = (snapshots: readonly EtcdSnapshot[]): readonly RetentionN
   const scheduled = snapshots
     .filter(({ status }) => status?.retention !== undefined)
     .toSorted((a, b) => completedAt(b) - completedAt(a));
-  const bySchedule = Map.groupBy(scheduled, ({ metadata }) => metadata.labels?.[`${GROUP}/snapshot-schedule`]);
+  const bySchedule = Map.groupBy(scheduled, ({ metadata }) => metadata.labels?.[LABELS.schedule]);
   return [...bySchedule.values()].flatMap(([newest]) => {
     const { noncurrentBytes, unreadable, error } = newest?.status?.retention ?? {};
     const note = omitUndefined({ noncurrentBytes, unreadable, error });

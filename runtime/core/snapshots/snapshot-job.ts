@@ -5,7 +5,7 @@ import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { HelperSource } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
-import { GROUP, SNAPSHOT_APP } from '../../../api/names.ts';
+import { LABELS, SNAPSHOT_APP } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';
@@ -15,7 +15,7 @@ import { agentJob } from './agent-job.ts';
 import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
 
 /** Label on an EtcdSnapshot with the name of the EtcdSnapshotSchedule that created it. */
-export const SCHEDULE_LABEL = `${GROUP}/snapshot-schedule`;
+export const SCHEDULE_LABEL = LABELS.schedule;
 
 export const AGENT_PORT = 8080;
 
