@@ -120,13 +120,13 @@ export type CallOptions = {
   deadlineMs?: number | undefined;
 };
 
-export type ListOptions = CallOptions & {
+export type ListOptions<T extends KubeObject = KubeObject> = CallOptions & {
   /** Defaults to all namespaces. */
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
-  /** `0` allows a possibly stale response from the server's cache. Defaults to the most recent state. */
-  resourceVersion?: string | undefined;
+  /** Strips fields from each object as soon as its page has arrived, so that only one page is held in full. */
+  trim?: ((object: Stored<T>) => void) | undefined;
   /** The page size, which defaults to 500. All pages are always fetched, each with its own deadline. */
   limit?: number | undefined;
 };
@@ -193,7 +193,7 @@ export type Kube = {
    */
   list<T extends KubeObject>(
     resource: Resource<T>,
-    options?: ListOptions,
+    options?: ListOptions<T>,
   ): Promise<{ items: Stored<T>[]; resourceVersion: string }>;
 
   /** Fails with `AlreadyExists` if the name is taken, and with `NamespaceTerminating` if the namespace is being deleted. */

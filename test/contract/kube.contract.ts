@@ -97,7 +97,7 @@ export const kubeContract = (
       );
       assert.equal(all.items[0]?.kind, 'ConfigMap');
       assert.equal(all.items[0]?.apiVersion, 'v1');
-      const some = await kube.list(configmaps, { namespace, labelSelector: 'pages=yes', resourceVersion: '0' });
+      const some = await kube.list(configmaps, { namespace, labelSelector: 'pages=yes' });
       assert.equal(some.items.length, 4);
       const one = await kube.list(configmaps, { namespace, fieldSelector: 'metadata.name=page-2' });
       assert.deepEqual(

@@ -136,7 +136,12 @@ export const kubeInProcess = (store: Store): InProcessKube => {
           items: store
             .list(resource, options.namespace)
             .filter((object) => byLabel(object.metadata.labels) && byField(object))
-            .map((object) => read(object)),
+            .map((object) => {
+              if (options.trim === undefined) return read(object);
+              const copy = structuredClone(object);
+              options.trim(read(copy));
+              return read(copy);
+            }),
           resourceVersion: String(store.version),
         };
       }),

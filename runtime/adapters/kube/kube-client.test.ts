@@ -156,6 +156,15 @@ describe('the Kubernetes client', () => {
     assert.equal(lists, 4, 'page, rejected page, page, page');
   });
 
+  test('trims each page before it requests the next', async () => {
+    const fake = await fakeServer();
+    for (const name of ['a', 'b', 'c']) fake.state.put(configmaps, { metadata: { name, namespace: 'default' } });
+    const order: string[] = [];
+    const kube = createKube({ access: plainAccess(fake.url), onRequest: () => void order.push('page') });
+    await kube.list(configmaps, { namespace: 'default', limit: 2, trim: ({ metadata }) => order.push(metadata.name) });
+    assert.deepEqual(order, ['page', 'a', 'b', 'page', 'c']);
+  });
+
   test('never quotes an unparsable response, which may be a Secret', async () => {
     const server = await serve((_, response) => response.end('{"data":{"password":"aHVudGVyMg=="},'));
     open.push(server.close);

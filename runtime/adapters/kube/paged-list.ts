@@ -1,4 +1,7 @@
-/** Paginated list requests. */
+/**
+ * Paginated list requests. They name no resource version, because the API server ignores the page size for
+ * `resourceVersion=0`. All pages then belong to one consistent snapshot, from which a watch can continue.
+ */
 import {
   apiVersionOf,
   isKubeError,
@@ -22,7 +25,7 @@ const PAGE = 500;
 const readPage = async <T extends KubeObject>(
   config: KubeClientConfig,
   of: Resource<T>,
-  options: ListOptions,
+  options: ListOptions<T>,
   token: string | undefined,
 ): Promise<Page<T>> => {
   const call: Call = {
@@ -35,8 +38,6 @@ const readPage = async <T extends KubeObject>(
       fieldSelector: options.fieldSelector,
       limit: options.limit ?? PAGE,
       continue: token,
-      // A continue token already encodes the resource version.
-      resourceVersion: token === undefined ? options.resourceVersion : undefined,
     },
   };
   const { metadata, items } = ((await send(config, call, options)) ?? {}) as {
@@ -57,7 +58,7 @@ const readPage = async <T extends KubeObject>(
 export const list = async <T extends KubeObject>(
   config: KubeClientConfig,
   of: Resource<T>,
-  options: ListOptions = {},
+  options: ListOptions<T> = {},
 ): Promise<{ items: Stored<T>[]; resourceVersion: string }> => {
   let restarted = false;
   let pages: Stored<T>[][] = [];
@@ -65,6 +66,7 @@ export const list = async <T extends KubeObject>(
   for (;;) {
     try {
       const page = await readPage(config, of, options, next);
+      for (const item of page.items) options.trim?.(item);
       pages.push(page.items);
       next = page.next;
       if (next === undefined) return { items: pages.flat(), resourceVersion: page.resourceVersion };

@@ -87,12 +87,13 @@ describe('the watch cache', () => {
   const lists = (fake: FakeKube) => fake.requests.filter(({ verb }) => verb === 'list');
   const watches = (fake: FakeKube) => fake.requests.filter(({ verb }) => verb === 'watch');
 
-  test("lists from the server's cache first, then watches with bookmarks and a random timeout", async () => {
+  test('lists in pages first, then watches with bookmarks and a random timeout', async () => {
     const { fake, put, start } = await begin();
     put('a', '1');
     const { cache, changes, until } = await start();
     assert.equal(cache.get('default', 'a')?.data?.v, '1');
-    assert.equal(lists(fake)[0]?.query.get('resourceVersion'), '0');
+    // The API server would ignore the limit for `resourceVersion=0`.
+    assert.equal(lists(fake)[0]?.query.toString(), 'limit=500');
     const query = watches(fake)[0]?.query;
     assert.equal(query?.get('allowWatchBookmarks'), 'true');
     assert.equal(query.get('timeoutSeconds'), '360');

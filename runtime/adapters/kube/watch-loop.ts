@@ -98,7 +98,6 @@ export const trimObject = <T extends KubeObject>({ trim }: Watched<T>, object: S
 
 const listAll = async <T extends KubeObject>(
   watch: Watch<T>,
-  resourceVersion?: string,
 ): Promise<{ items: Stored<T>[]; resourceVersion: string }> => {
   const { options, report } = watch;
   watch.lastActivity = watch.clock.elapsed();
@@ -106,14 +105,14 @@ const listAll = async <T extends KubeObject>(
     namespace: options.namespace,
     labelSelector: options.labelSelector,
     fieldSelector: options.fieldSelector,
-    resourceVersion,
+    trim: (item) => trimObject(options, item),
     // Per page, because a busy server can be slow to return a page of Pods.
     deadlineMs: 30_000,
     signal: watch.stopping,
   });
   recordData(watch);
   report({ what: 'listed', resource: options.resource.plural, count: listed.items.length });
-  return { ...listed, items: listed.items.map((item) => trimObject(options, item)) };
+  return listed;
 };
 
 /** Verifies that the watch has reported all changes up to version `reached`. */
@@ -211,10 +210,7 @@ export const listAndWatch = async <T extends KubeObject>(watch: Watch<T>): Promi
   while (!stopping.aborted) {
     try {
       if (watch.from === undefined) {
-        // The initial list may be served from the API server's watch cache, which spares its etcd when many clients
-        // restart at once. After a 410 the list must be consistent, because that cache may be as stale as the rejected
-        // version.
-        const { items, resourceVersion } = await listAll(watch, watch.synced ? undefined : '0');
+        const { items, resourceVersion } = await listAll(watch);
         watch.unconfirmed = undefined;
         watch.store.replace(items, BigInt(resourceVersion));
         watch.from = resourceVersion;
