@@ -31,6 +31,7 @@ describe('alarms', () => {
     const errors = [
       'memberID:10501334649042878790 alarm:NOSPACE ',
       'memberID:161  alarm:CORRUPT',
+      'alarm:CORRUPT ',
       'etcdserver: no leader',
       'memberID:7 alarm:NEWER ',
     ];
@@ -44,6 +45,7 @@ describe('alarms', () => {
     assert.deepEqual(activeAlarms(classify({ ...s.observed, members: s.observed.members.map(withErrors) })), [
       { memberId: '91bc3c398fb3c146', alarm: 'NOSPACE' },
       { memberId: 'a1', alarm: 'CORRUPT' },
+      { memberId: '0', alarm: 'CORRUPT' },
     ]);
   });
 

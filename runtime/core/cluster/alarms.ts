@@ -6,15 +6,16 @@ import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod } from './observed.ts';
 import type { ClusterState, Slot } from './state.ts';
 
-/** etcd lists its alarms in every Status response, with a decimal member ID and version-dependent spacing. */
-const ALARM = /^memberID:(\d+)\s+alarm:(NOSPACE|CORRUPT)\s*$/;
+/**
+ * etcd lists its alarms in every Status response, with a decimal member ID and version-dependent spacing. It omits the
+ * ID 0, which its corruption checks use if they cannot tell which member is wrong.
+ */
+const ALARM = /^(?:memberID:(\d+)\s+)?alarm:(NOSPACE|CORRUPT)\s*$/;
 
 const parseAlarms = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
   errors.flatMap((error) => {
-    const [, id, alarm] = ALARM.exec(error) ?? [];
-    return id === undefined || alarm === undefined
-      ? []
-      : [{ memberId: BigInt(id).toString(16), alarm: alarm as EtcdAlarm['alarm'] }];
+    const [, id = '0', alarm] = ALARM.exec(error) ?? [];
+    return alarm === undefined ? [] : [{ memberId: BigInt(id).toString(16), alarm: alarm as EtcdAlarm['alarm'] }];
   });
 
 export const reportsCorruption = ({ etcd }: ObservedPod): boolean =>
