@@ -150,6 +150,22 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /read-only file system.*mounted writable/,
   ],
   [
+    'a data directory of another user',
+    { exitCode: 1, message: fatal('open /var/lib/etcd/blue-0-a: permission denied') },
+    'DataDirUnusable',
+    /permission denied.*fsGroup, chown/,
+  ],
+  [
+    'a database of another user, which is not damaged',
+    {
+      exitCode: 2,
+      message:
+        '{"level":"panic","msg":"failed to open database","error":"open /var/lib/etcd/blue-0-a/member/snap/db: permission denied"}\npanic: failed to open database\n',
+    },
+    'DataDirUnusable',
+    /permission denied.*fsGroup, chown/,
+  ],
+  [
     'an option of the wrong type',
     {
       exitCode: 1,

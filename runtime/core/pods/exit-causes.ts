@@ -124,7 +124,7 @@ const explanations: Record<ExitCause, Explanation> = {
   },
   DataDirUnusable: {
     what: 'etcd cannot use its data directory',
-    todo: "check that the volume is mounted writable and owned by the Pod's group",
+    todo: "check that the volume is mounted writable and that its files belong to the Pod's user; if the storage ignores fsGroup, chown them from another Pod",
   },
   WrongConfig: { what: 'etcd rejected its configuration', todo: 'correct spec.options' },
   TlsFilesMissing: {
@@ -197,6 +197,8 @@ const PATTERNS: readonly (readonly [RegExp, ExitCause])[] = [
   [/address already in use/, 'AddressInUse'],
   [/cannot assign requested address/, 'WrongConfig'],
   [/(?:open|stat) \S+\.(?:crt|key|pem): (?:no such file|permission denied)/, 'TlsFilesMissing'],
+  // etcd reports a file that it may not open in the same words as a damaged one, but the data is intact.
+  [/open \S+: permission denied/, 'DataDirUnusable'],
   [/cannot fetch cluster info from peer urls/, 'WipedOrWalGone'],
   [/crc mismatch|walpb:|max entry size limit exceeded/, 'WalCorrupt'],
   [/failed to open WAL|wal: file not found|failed to read WAL/, 'SnapshotMissing'],
