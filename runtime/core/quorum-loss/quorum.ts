@@ -137,7 +137,8 @@ export const quorumLost: Rule<Unlisted> = {
       ({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== undefined,
     );
     const old = s.quorum.status.takingOver?.oldMembers ?? [];
-    const voters = (s.quorum.status.voters?.length ?? s.occupied.length) + old.length;
+    const voterNames = s.quorum.status.voters ?? s.occupied.map(({ member }) => member.name);
+    const voters = voterNames.length + old.length;
     // A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the
     // member can still vote. It also counts without a leader, because it had one seconds ago and can elect another.
     const canVote = s.occupied.filter(
@@ -152,17 +153,15 @@ export const quorumLost: Rule<Unlisted> = {
     if (begin !== undefined) return begin;
     const copied = foreign === undefined ? copiedCluster(s, confirmation) : undefined;
     if (copied !== undefined) return copied;
+    // Only voters are named, including those of which nothing is left, so that the numbers add up.
     const missing = [
-      ...s.occupied
-        .filter((slot) => !responding.includes(slot))
-        .map((slot) => (isVoter(s, slot) ? slot.member.name : `${slot.member.name} (not a voter)`)),
+      ...voterNames.filter((name) => !responding.some(({ member }) => member.name === name)),
       ...old.map(({ name }) => name),
     ];
     if (missing.length === 0) {
       return wait('QuorumLost', `all ${voters} voters respond, but only ${withLeader.length} have a leader`, RETRY_MS);
     }
-    const respondingVoters = responding.filter((slot) => isVoter(s, slot)).length;
-    const lost = `${respondingVoters} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
+    const lost = `${voters - missing.length} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
     if (confirmation.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }

@@ -116,7 +116,7 @@ describe('survivors', () => {
 });
 
 describe('the quorum loss message', () => {
-  it('marks a missing member that is not a voter, so that the counts add up', () => {
+  it('names only voters as missing, so that the counts add up', () => {
     const { step } = plan(
       parseObserved(`
 formed c1
@@ -127,7 +127,20 @@ slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running | answers c1/
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`),
     );
     assert.ok(step.do === 'Wait');
-    assert.match(step.message, /^1 of 2 voters respond, 2 are needed; missing: demo-0, demo-2 \(not a voter\);/);
+    assert.match(step.message, /^1 of 2 voters respond, 2 are needed; missing: demo-0;/);
+  });
+
+  it('names a voter of which nothing is left', () => {
+    const { step } = plan(
+      parseObserved(`
+formed c1
+want 3
+voters demo-0 demo-1 demo-2
+slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
+slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running | answers c1/b1@7 | volume bbbbb id=b1 cluster=c1`),
+    );
+    assert.ok(step.do === 'Wait');
+    assert.match(step.message, /^1 of 3 voters respond, 2 are needed; missing: demo-0, demo-2;/);
   });
 });
 
