@@ -1,5 +1,6 @@
 /** Reads a cluster's EtcdDefrags from the cache. */
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Observed, ObservedDefrag } from '../../core/cluster/observed.ts';
 import { isFinished } from '../../core/defragmentation/waiting.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -17,7 +18,7 @@ export const observedDefrag = ({ metadata, spec, status = {} }: Stored<EtcdDefra
   status,
 });
 
-/** Returns the unfinished EtcdDefrags, and the running EtcdSnapshot that they must wait for. */
+/** Returns the unfinished EtcdDefrags, and the running EtcdSnapshot that every defragmentation must wait for. */
 export const observedDefrags = (
   { caches }: Pick<ControllerContext, 'caches'>,
   cluster: ClusterName,
@@ -27,7 +28,6 @@ export const observedDefrags = (
     .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isFinished(status))
     .filter((defrag) => originalOf(defrag) === undefined)
     .map(observedDefrag);
-  if (defrags.length === 0) return {};
   const running = caches.snapshots.byIndex(clusterKey(cluster)).find(({ status }) => status?.phase === 'Started');
-  return { defrags, ...(running === undefined ? {} : { snapshotting: running.metadata.name }) };
+  return omitUndefined({ defrags: defrags.length === 0 ? undefined : defrags, snapshotting: running?.metadata.name });
 };

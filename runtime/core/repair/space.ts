@@ -8,7 +8,7 @@
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import { activeAlarms, hasHeadroom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
-import { named, type Rule } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { holdRepair, mayRepair } from './repair-budget.ts';
@@ -54,6 +54,8 @@ const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefin
   const { slot, space } = next;
   if (slot.pod === undefined || slot.memberID === undefined) return undefined;
   if (mayRepair(s, slot, 'SpaceFragmented').may !== 'begin') return undefined;
+  // etcd would block reads as well until the snapshot has been read to its end. spaceExhausted reports the wait.
+  if (s.observed.snapshotting !== undefined) return undefined;
   const successor = all.find((other) => other.slot !== slot)?.slot.memberID;
   if (isLeader(s, slot) && successor !== undefined) return { do: 'MoveLeader', from: slot.memberID, to: successor };
   return {
@@ -132,6 +134,12 @@ export const spaceExhausted: Rule<Listed> = {
     const all = measureVoters(s) ?? [];
     const refused = repairRefused(s, all);
     if (refused !== undefined) return refused;
+    const { snapshotting } = s.observed;
+    const full = all.filter(({ space }) => !hasHeadroom(space));
+    if (snapshotting !== undefined && full.length > 0 && full.every(({ space }) => isFragmented(space))) {
+      const message = `etcd rejects writes until its databases are defragmented, which has to wait for EtcdSnapshot ${snapshotting}. Delete that EtcdSnapshot to end the wait`;
+      return wait('DefragWaiting', message, RETRY_MS);
+    }
     const sizes = s.occupied.flatMap((slot) => {
       const of = spaceOf(slot);
       return of === undefined
