@@ -24,8 +24,8 @@ spec:
     tolerations: []
     nodeLabels: [kubernetes.io/arch, kubernetes.io/os, topology.kubernetes.io/zone]
     affinityNamespaces: ['{namespace}']
-    # Other controllers act on labels and annotations.
-    metadata: [app.kubernetes.io/*]
+    # Other controllers act on labels and annotations. Those for node autoscalers only decide whether a member is evicted.
+    metadata: [app.kubernetes.io/*, cluster-autoscaler.kubernetes.io/safe-to-evict, karpenter.sh/do-not-disrupt]
     # With the node's identity, a snapshot Pod could read other tenants' buckets.
     storeIdentities: [Secret]
     serviceAccounts: []

@@ -13,7 +13,7 @@ import { SCHEDULE_LABEL } from '../core/snapshots/snapshot-job.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
 import { clusterKey, parseClusterKey } from './context.ts';
 import { policyOf } from './defragmentation/policies.ts';
-import { observedNode } from './observe/nodes.ts';
+import { isDraining, observedNode } from './observe/nodes.ts';
 import {
   clusterKeyFromLabel,
   clusterKeyFromRef,
@@ -112,10 +112,10 @@ const clustersOnNode: MapFunc<Node> = ({ metadata }, { pods }) =>
     .filter(({ spec }) => spec?.nodeName === metadata.name)
     .flatMap((pod) => clusterKeyFromLabel(pod) ?? []);
 
-/** The kubelet updates its Node every few minutes, but only changes to readiness and cordoning matter. */
+/** The kubelet updates its Node every few minutes, but only changes to readiness and draining matter. */
 const nodeChanged = (before: Stored<Node> | undefined, after: Stored<Node> | undefined): boolean => {
   const state = (node: Stored<Node> | undefined): string | undefined =>
-    node === undefined ? undefined : `${observedNode(node)?.is ?? 'silent'} ${node.spec?.unschedulable === true}`;
+    node === undefined ? undefined : `${observedNode(node)?.is ?? 'silent'} ${isDraining(node)}`;
   return state(before) !== state(after);
 };
 

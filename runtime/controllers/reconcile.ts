@@ -3,6 +3,7 @@
  * updates the status.
  */
 import type { Reason } from '../../api/reasons.ts';
+import { activeAlarms } from '../core/cluster/alarms.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
@@ -223,7 +224,10 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   if (outcome.was === 'early' && history.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
   if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
   const dueMs = await updateStatus(ctx, decision, history, signal, cause);
-  const refusedMs = step.do === 'GrowVolumes' ? EXPANSION_REJECTED_REQUEUE_MS : REJECTED_REQUEUE_MS;
+  // No watch reports that the user has freed space, so an alarm has to be polled.
+  const expansionMs =
+    activeAlarms(decision.clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : EXPANSION_REJECTED_REQUEUE_MS;
+  const refusedMs = step.do === 'GrowVolumes' ? expansionMs : REJECTED_REQUEUE_MS;
   const delayMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
   return {
     decision,

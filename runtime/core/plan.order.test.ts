@@ -289,9 +289,14 @@ const ORDER: Readonly<Record<string, Order>> = {
         { metadata: undefined, templateHash: 'older' },
       ),
   },
-  'writeMetadata, replacementBlocked': {
+  'writeMetadata, annotateForAutoscalers': { free: 'the second leaves the annotations of the template alone' },
+  'annotateForAutoscalers, replacementBlocked': {
     both: () =>
-      withPod(observed(...SINGLE_MEMBER, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
+      withPod(
+        { ...observed(...SINGLE_MEMBER, voter(0).replace('slot 0', 'slot 0 deleting')), hasLocalVolume: known(true) },
+        0,
+        { eviction: {} },
+      ),
   },
   'replacementBlocked, downgrade': {
     free: 'a replacement is only blocked while a member is unavailable, which stops both',
@@ -322,8 +327,10 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
   'defragment, moveLeaderOnRequest': { both: () => fullWithLeadRequest('defrag now all') },
-  'moveLeaderOnRequest, spaceExhausted': { both: () => fullWithLeadRequest() },
-  'spaceExhausted, growVolumes': {
+  'moveLeaderOnRequest, growVolumes': {
+    free: 'leadership is transferred in one call, and neither depends on the other',
+  },
+  'growVolumes, spaceExhausted': {
     both: () => {
       const full = observed(
         ...BOOTSTRAPPED,
@@ -343,7 +350,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       };
     },
   },
-  'growVolumes, returnUnusedSlot': { free: 'the second only waits, for at most five seconds' },
+  'spaceExhausted, returnUnusedSlot': { free: 'the second only waits, for at most five seconds' },
   'returnUnusedSlot, waitForNewCertificates': { free: 'both only wait' },
   'waitForNewCertificates, waitForVolumes': { free: 'the second only reports' },
 };

@@ -48,6 +48,7 @@ import { formFromSnapshot } from './restore/rules.ts';
 import { takeOver } from './takeover/begin.ts';
 import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
+import { annotateForAutoscalers } from './updates/eviction.ts';
 import { growFullVolume } from './updates/full-volume.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
@@ -175,6 +176,8 @@ export const PHASES: readonly Phase[] = [
     moveLeaderOffNode,
     // Restarts no Pod, so it need not wait for any rule below.
     writeMetadata,
+    // The rules below can wait for days, during which an autoscaler must not evict the only copy of the data.
+    annotateForAutoscalers,
     // The rules below must not restart a member while the replacement of another is blocked.
     replacementBlocked,
     // etcd has to migrate its data before any member starts with the lower version.
@@ -200,10 +203,10 @@ export const PHASES: readonly Phase[] = [
     defragment,
     // Rollouts and defragmentation also transfer leadership and would immediately undo this.
     moveLeaderOnRequest,
+    // A full database needs the larger volumes. If a StorageClass rejects them, only the rules below are delayed.
+    growVolumes,
     // Requests manual action only when no pending rollout can raise the quota.
     spaceExhausted,
-    // If a StorageClass rejects the expansion, only the rules below are delayed.
-    growVolumes,
     // Only waits, for at most five seconds.
     returnUnusedSlot,
     // Waits for kubelets and clients, which should not delay any rule that does work.

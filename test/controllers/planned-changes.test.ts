@@ -134,11 +134,11 @@ describe('an unplanned disruption', () => {
     harness.close();
   });
 
-  test('is Degraded while the first updated member is unschedulable, until the edit is reverted', async () => {
+  test('is Degraded when the first updated member stays unschedulable, until the edit is reverted', async () => {
     const harness = await bootstrapped();
     harness.kubelet.makeUnschedulable(new RegExp(`^${CLUSTER}-`));
     harness.edit(moreResources);
-    await harness.until(isDegraded, 'the cluster is Degraded', 30_000);
+    await harness.until(isDegraded, 'the cluster is Degraded', 330_000);
     harness.kubelet.makeUnschedulable(undefined);
     harness.edit({ resources: {} });
     await harness.settled();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import type { PersistentVolumeClaimStatus } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
@@ -58,6 +58,42 @@ for (const [what, conditions, message, afterMs] of [
     }),
   );
 }
+
+describe('while the database is full', () => {
+  // etcd 3.5 does not report its quota, so the one in the spec applies.
+  const tinyQuota = { version: '3.5.35', options: { quotaBackendBytes: 1 } };
+  const full = (test: (harness: Harness) => Promise<void>) =>
+    withCluster({ ...tinyQuota, replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+      driverReports(harness, '1Gi');
+      harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'NOSPACE');
+      await untilReason(harness, 'Stalled', 'SpaceExhausted');
+      harness.edit({ storage: { size: '2Gi' } });
+      await test(harness);
+      await untilReason(harness, 'Progressing', 'VolumeNotGrown');
+      assert.match(condition(harness, 'Progressing')?.message ?? '', /pool is full/);
+      assert.equal(condition(harness, 'Stalled')?.reason, 'SpaceExhausted');
+      assert.equal(condition(harness, 'Degraded')?.reason, 'SpaceExhausted');
+    });
+
+  it(
+    'expands the volume and reports a failure',
+    full(async (harness) => {
+      await harness.until(({ volumes }) => volumes[0]?.spec?.resources?.requests?.storage === '2Gi', 'it is requested');
+      driverReports(harness, '1Gi', ['ControllerResizeError', 'pool is full']);
+    }),
+  );
+
+  it(
+    'reports a rejected expansion',
+    full(async (harness) =>
+      harness.intercept((call, proceed) =>
+        call.what.startsWith('patch persistentvolumeclaims')
+          ? Promise.reject(new KubeError('Forbidden', 'pool is full'))
+          : proceed(),
+      ),
+    ),
+  );
+});
 
 it(
   'leaves a manually expanded volume alone',

@@ -4,9 +4,10 @@ import type { Node, NodeSelectorTerm, PersistentVolumeClaim } from 'kubernetes-t
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
 import type { ObservedNode } from '../../core/cluster/observed.ts';
+import { placementConflict } from '../../core/pods/scheduling.ts';
 import { KubeError, resources, type Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { observedNode, observeNodeByName, observeVolumeNode, trimNode } from './nodes.ts';
+import { nodesOfVolume, observedNode, observeNodeByName, observeVolumeNode, trimNode } from './nodes.ts';
 
 const SINCE = '2030-01-01T00:00:00Z';
 const { signal } = new AbortController();
@@ -39,6 +40,11 @@ describe('a node', () => {
       'that is unreachable is not ready since its last transition',
       node('n1', 'Unknown', { taints: [unreachable] }),
       notReady,
+    ],
+    [
+      "with an autoscaler's taint is being drained",
+      node('n1', 'True', { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] }),
+      { is: 'ready', cordoned: true },
     ],
     ['is not ready if its kubelet reports so', node('n1', 'False'), notReady],
     [
@@ -151,6 +157,10 @@ describe('the nodes that can mount a volume', () => {
         terms: [{ matchExpressions: [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: ['a'] }] }],
       },
     ],
+    ...['csi.hetzner.cloud/location', 'example.com/rack', 'example.com/node-pool'].map((key): [string, Options] => [
+      `no node that has ${key}`,
+      { terms: [{ matchExpressions: [{ key, operator: 'In', values: ['a'] }] }] },
+    ]),
   ];
   for (const [what, options] of unknownCases) {
     test(`are unknown, rather than gone, with ${what}`, async () => {
@@ -158,6 +168,31 @@ describe('the nodes that can mount a volume', () => {
       assert.equal(found?.known, false);
     });
   }
+
+  test('are gone only if a label names the node', async () => {
+    for (const key of ['topology.topolvm.io/node', 'openebs.io/nodename', 'openebs.io/nodeid', 'linbit.com/hostname']) {
+      const matchExpressions = [key, 'topology.kubernetes.io/zone'].map((one) => ({
+        key: one,
+        operator: 'In',
+        values: ['a'],
+      }));
+      const found = await observeVolumeNode(contextFor({ terms: [{ matchExpressions }] }), pvc, signal);
+      assert.deepEqual(found?.known && found.value.node, { is: 'gone' }, key);
+    }
+  });
+
+  test('may include a future node in the second zone of a regional volume', async () => {
+    const key = 'topology.kubernetes.io/zone';
+    const conflict = async (...values: string[]): Promise<string | undefined> => {
+      const nodes = [node('n1', 'True', { labels: { [key]: 'a' } })];
+      const { kube } = contextFor({ nodes, terms: [{ matchExpressions: [{ key, operator: 'In', values }] }] });
+      const found = await nodesOfVolume(kube, 'pv-1', signal);
+      assert.ok(found.known && found.value !== undefined);
+      return placementConflict({ containers: [], nodeSelector: { [key]: 'b' } }, found.value);
+    };
+    assert.match((await conflict('a')) ?? '', /in a zone/);
+    assert.equal(await conflict('a', 'b'), undefined);
+  });
 
   test('are unknown while the API server does not respond', async () => {
     const ctx = contextFor({ terms: [on('n1')] });

@@ -10,7 +10,7 @@ import type {
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
-import { isTopologyKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
+import { isDrainTaint, isNodeKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
@@ -22,23 +22,33 @@ export type NodeContext = Pick<ControllerContext, 'kube'> & {
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** Strips the fields that the controller does not read from a cached Node, whose status can list 50 images. */
+/** Keeps only the Ready condition of a Node's status, which can list 50 images. */
+const trimStatus = (node: Stored<Node>): void => {
+  delete node.metadata.managedFields;
+  Object.assign(node, { status: { conditions: node.status?.conditions?.filter(({ type }) => type === 'Ready') } });
+};
+
+/** Strips the fields that the controller does not read from a cached Node. */
 export const trimNode = (node: Stored<Node>): void => {
   const { name, uid, resourceVersion } = node.metadata;
-  const taints = node.spec?.taints?.filter(({ key }) => key === OUT_OF_SERVICE);
-  const conditions = node.status?.conditions?.filter(({ type }) => type === 'Ready');
+  const taints = node.spec?.taints?.filter((taint) => taint.key === OUT_OF_SERVICE || isDrainTaint(taint));
+  trimStatus(node);
   Object.assign(node, {
     metadata: { name, uid, resourceVersion },
     spec: { taints, unschedulable: node.spec?.unschedulable },
-    status: { conditions },
   });
 };
 
+/** Whether the node is cordoned, or tainted by an autoscaler that is about to remove it. */
+export const isDraining = ({ spec }: Node): boolean =>
+  spec?.unschedulable === true || spec?.taints?.some(isDrainTaint) === true;
+
 /** Returns undefined if the node's kubelet has never reported. */
-export const observedNode = ({ spec, status }: Node): ObservedNode | undefined => {
+export const observedNode = (node: Node): ObservedNode | undefined => {
+  const { spec, status } = node;
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready === undefined) return undefined;
-  if (ready.status === 'True') return spec?.unschedulable === true ? { is: 'ready', cordoned: true } : { is: 'ready' };
+  if (ready.status === 'True') return isDraining(node) ? { is: 'ready', cordoned: true } : { is: 'ready' };
   if (spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return { is: 'outOfService' };
   const since = Date.parse(ready.lastTransitionTime ?? '');
   return Number.isNaN(since) ? undefined : { is: 'notReady', since };
@@ -83,9 +93,12 @@ type Selection = {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   readonly name: string;
-  /** True if the term selects only by zone or region, in which case another matching node may appear at any time. */
+  /** True unless the term names particular nodes. Another matching node may then appear at any time. */
   readonly isZonal: boolean;
 };
+
+const namesNodes = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): boolean =>
+  matchFields.length > 0 || matchExpressions.some(({ key, operator }) => operator === 'In' && isNodeKey(key));
 
 /** Converts a term to the selectors of a list request, or returns undefined if the API server cannot select by it. */
 const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
@@ -101,7 +114,7 @@ const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
     ...(selectors.length === 0 ? {} : { labelSelector: selectors.join(',') }),
     ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
     name: names.length === 0 ? selectors.join(',') : names.join(', '),
-    isZonal: matchFields.length === 0 && matchExpressions.every(({ key }) => isTopologyKey(key)),
+    isZonal: !namesNodes({ matchExpressions, matchFields }),
   };
 };
 
@@ -128,16 +141,46 @@ export const nodesOfVolume = async (
 ): Promise<Fact<(VolumeNodes & { readonly names: string }) | undefined>> => {
   const volume = await kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
   if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
-  const selections = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.map(toSelection);
-  if (selections === undefined) return known(undefined);
+  const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms;
+  if (terms === undefined) return known(undefined);
+  const selections = terms.map(toSelection);
   const nodes: Node[] = [];
   for (const selection of selections) {
     if (selection === undefined) return unknown(`the node affinity of PersistentVolume ${name} cannot be evaluated`);
     const { labelSelector, fieldSelector } = selection;
-    nodes.push(...(await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal })).items);
+    const listed = await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal, trim: trimStatus });
+    nodes.push(...listed.items);
   }
   const names = selections.map((one) => one?.name).join(', ');
-  return known({ nodes, names, isZonal: selections.some((one) => one?.isZonal === true) });
+  const isZonal = selections.some((one) => one?.isZonal === true);
+  const hasNoNode = ({ key, operator, values = [] }: NodeSelectorRequirement): boolean =>
+    operator === 'In' && values.some((value) => !nodes.some(({ metadata }) => metadata?.labels?.[key] === value));
+  const hasEmptyArea = isZonal && terms.some(({ matchExpressions = [] }) => matchExpressions.some(hasNoNode));
+  return known({ nodes, names, isZonal, hasEmptyArea });
+};
+
+/** Memoized by the cached object, so that a cluster in steady state costs no request. */
+const localVolumes = new WeakMap<PersistentVolumeClaim, boolean>();
+
+/** Whether a bound volume exists on particular nodes only, so that it is lost with them. */
+export const isLocalVolume = async (
+  kube: Kube,
+  claim: PersistentVolumeClaim,
+  signal: AbortSignal,
+): Promise<Fact<boolean>> => {
+  const memoized = localVolumes.get(claim);
+  if (memoized !== undefined) return known(memoized);
+  const name = claim.spec?.volumeName ?? '';
+  if (name === '') return unknown('the volume is not bound');
+  try {
+    const volume = await kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
+    if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
+    const isLocal = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.every(namesNodes) === true;
+    localVolumes.set(claim, isLocal);
+    return known(isLocal);
+  } catch (error) {
+    return unknownFromError(error);
+  }
 };
 
 /**

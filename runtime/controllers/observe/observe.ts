@@ -19,6 +19,7 @@ import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './etcd-clus
 import { fetchMemberList, runAlarmProbes, withMetrics } from './etcd-status.ts';
 import { observedFirstSnapshot } from './first-snapshot.ts';
 import { observeForeign } from './foreign.ts';
+import { isLocalVolume } from './nodes.ts';
 import { listOldEndpoints, probeOldMembers, trustedOldMembers } from './old-members.ts';
 import { observeOldOperators } from './old-operators.ts';
 import { withOldPeers } from './old-peers.ts';
@@ -70,6 +71,19 @@ const observePodsAndMembers = async (
   return { pods, early, members: observedMembers(ctx, cluster, pods, volumes, memberOf) };
 };
 
+/** Only the volume of a single member matters, because no other member has its data. */
+const observeLocalVolume = async (
+  { kube, caches }: ControllerContext,
+  { namespace }: ClusterName,
+  [voter, second]: readonly string[],
+  members: Observed['members'],
+  signal: AbortSignal,
+): Promise<Observed['hasLocalVolume']> => {
+  const name = second === undefined ? members.find((member) => member.name === voter)?.status.pvcName : undefined;
+  const volume = name === undefined ? undefined : caches.volumes.get(namespace, name);
+  return volume === undefined ? undefined : isLocalVolume(kube, volume, signal);
+};
+
 /**
  * The overall timeout for observing a cluster, after which anything unanswered is unknown. Each request has its own
  * deadline, but a member could hold a worker indefinitely by causing more requests, for example by rejecting every
@@ -94,9 +108,10 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const auth = await observedAuth(ctx, cluster, quorum, queryable, signal);
   const unlabelled = await observeUnlabelled(ctx, cluster, members, quorum?.spec.replicas === 0, signal);
   const restores = observedRestores(ctx, cluster);
-  const [membership, retained, { etcdCluster, namespaceTerminating }] = await Promise.all([
+  const [membership, retained, hasLocalVolume, { etcdCluster, namespaceTerminating }] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
     observeRetainedVolumes(ctx, cluster, quorum, signal),
+    observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
     observeEtcdClusterAndNamespace(ctx, cluster, mustReadEtcdCluster({ members, quorum, budget, restores }), signal),
   ]);
 
@@ -113,7 +128,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...(unlabelled.known && unlabelled.value.length === 0 ? {} : { unlabelled }),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...omitUndefined({ budgetTaken, auth, retained, oldMembers, oldOperators: operators }),
+    ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, oldMembers, oldOperators: operators }),
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
     timeouts: ctx.nodeTimeouts,

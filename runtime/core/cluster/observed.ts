@@ -428,7 +428,7 @@ export type Observed = {
   readonly oldPeers?: readonly ObservedOldPeer[] | undefined;
   /** The status of the EtcdSnapshot that is taken before a takeover. Absent if there is none. */
   readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
-  /** Whether the volume exists on one node only. Only looked up if the cluster has exactly one volume. */
+  /** Whether the volume exists on one node only. Only looked up if the cluster has exactly one voter. */
   readonly hasLocalVolume?: Fact<boolean> | undefined;
   readonly budget: ObservedBudget | undefined;
   /** A PodDisruptionBudget with this cluster's name belongs to something else, and the controller leaves it alone. */

@@ -9,7 +9,7 @@ export const labelAgain: Rule = {
     if (unlabelled === undefined) return undefined;
     if (!unlabelled.known) {
       return wait(
-        'VolumeLost',
+        'ReadFailed',
         `cannot determine whether a missing volume still exists without its labels: ${unlabelled.why}`,
         RETRY_MS,
       );

@@ -51,6 +51,7 @@ describe('a Pod with a local volume', () => {
     assert.match(conflict({ tolerations: [{ ...taint, value: 'other' }] }, [taint]) ?? '', /taint dedicated/);
     assert.equal(conflict({ tolerations: [taint] }, [taint]), undefined);
     assert.equal(conflict({ tolerations: [{ operator: 'Exists' }] }, [taint]), undefined);
+    assert.equal(conflict({}, [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }]), undefined);
     assert.equal(conflict({}, [{ ...taint, effect: 'PreferNoSchedule' }]), undefined);
     assert.equal(conflict({}, [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }]), undefined);
   });
@@ -64,6 +65,7 @@ describe('a Pod with a zonal volume', () => {
 
   it('may require a node that an autoscaler has yet to add', () => {
     assert.equal(conflict({ nodeSelector: { pool: 'new' } }), undefined);
+    assert.equal(conflict({ nodeSelector: { 'example.com/security-zone': 'new' } }), undefined);
     assert.equal(conflict(requiring(term(ZONE, 'In', 'b')), []), undefined);
   });
 });

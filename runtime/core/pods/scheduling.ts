@@ -5,14 +5,29 @@ import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
 
-/** Whether a node label names a zone or region, in which an autoscaler may add nodes at any time. */
-export const isTopologyKey = (key: string): boolean => /zone|region/i.test(key);
+/** The labels with which Kubernetes and cloud providers name a zone or region, unlike a user's `security-zone`. */
+const isTopologyKey = (key: string): boolean =>
+  /^(?:topology|failure-domain)\.[^/]+\/(?:zone|zone-id|region)$|^csi\.hetzner\.cloud\/location$/.test(key);
+
+/**
+ * Whether a label in a volume's node affinity identifies one node, as `kubernetes.io/hostname` and
+ * `topology.topolvm.io/node` do. Drivers name areas in many ways, so any other label is assumed to name one, in which a
+ * node that can mount the volume may appear at any time.
+ */
+export const isNodeKey = (key: string): boolean => /(?:^|[/.])(?:node|host)-?(?:name|id)?$/i.test(key);
+
+/** Karpenter, before and since 1.0, and cluster-autoscaler taint a node instead of cordoning it before they drain it. */
+const DRAIN_TAINTS = new Set(['karpenter.sh/disruption', 'karpenter.sh/disrupted', 'ToBeDeletedByClusterAutoscaler']);
+
+export const isDrainTaint = ({ key }: Taint): boolean => DRAIN_TAINTS.has(key);
 
 /** The nodes that match the node affinity of a PersistentVolume. */
 export type VolumeNodes = {
   readonly nodes: readonly Node[];
-  /** The affinity selects by zone or region only. */
+  /** The affinity selects an area, such as a zone, rather than particular nodes. */
   readonly isZonal: boolean;
+  /** The affinity also allows an area that has no node at present. */
+  readonly hasEmptyArea?: boolean;
 };
 
 const isTolerated = ({ tolerations = [] }: PodSpec, taint: Taint): boolean =>
@@ -23,8 +38,8 @@ const isTolerated = ({ tolerations = [] }: PodSpec, taint: Taint): boolean =>
       (operator !== 'Equal' || value === (taint.value ?? '')),
   );
 
-/** Kubernetes sets and removes these taints itself, for a cordon or a node condition. */
-const isTransient = ({ key }: Taint): boolean => key.startsWith('node.kubernetes.io/');
+/** Kubernetes or an autoscaler sets and removes these taints, for a drain or a node condition. */
+const isTransient = (taint: Taint): boolean => taint.key.startsWith('node.kubernetes.io/') || isDrainTaint(taint);
 
 /** The field of the Pod that excludes this node. Requirements whose key does not `count` are treated as met. */
 const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) => boolean): string | undefined => {
@@ -44,9 +59,9 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
  * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an
  * autoscaler may add a node with other labels and taints, so only the zone and region are considered.
  */
-export const placementConflict = (pod: PodSpec, { nodes, isZonal }: VolumeNodes): string | undefined => {
+export const placementConflict = (pod: PodSpec, { nodes, isZonal, hasEmptyArea }: VolumeNodes): string | undefined => {
   const [first, second] = nodes;
-  if (first === undefined) return undefined;
+  if (first === undefined || hasEmptyArea === true) return undefined;
   if (isZonal || second !== undefined) {
     const fields = nodes.map((node) => excludingField(pod, node, isTopologyKey));
     return fields.includes(undefined) ? undefined : `is in a zone that the ${fields[0]} of the Pod excludes`;

@@ -28,7 +28,7 @@ import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
-import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
+import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned.ts';
 
 /** Grace period for the scheduler and provisioner, during which a Pod without a node or volume is not a problem. */
 const SCHEDULING_GRACE_MS = 4_000;
@@ -203,7 +203,7 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
     return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.problem}`, true);
   }
   if (pod.unschedulable !== undefined && !isInGracePeriod) {
-    return report(phase, 'Unschedulable', `Pod ${pod.name}: ${pod.unschedulable}`, true);
+    return report(phase, 'Unschedulable', `Pod ${pod.name}: ${pod.unschedulable}`, !waitsForNewNode(s, slot));
   }
   const { container } = pod;
   if (container.waitingReason !== undefined && IMAGE_REASONS.has(container.waitingReason)) {
@@ -303,6 +303,12 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
   return low === undefined ? undefined : report('Voter', 'SpaceLow', low, true);
 };
 
+/** Whether a volume that is not in the cache may only have lost its labels, which labelAgain finds out and repairs. */
+const mayBeUnlabelled = ({ observed: { unlabelled } }: ClusterState, { member }: Slot, incarnation: string): boolean =>
+  unlabelled !== undefined &&
+  (!unlabelled.known ||
+    unlabelled.value.some(({ kind, name }) => kind === 'volume' && name === incarnationName(member.name, incarnation)));
+
 /** The state of one slot. */
 export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   const { member, incarnation, pod, volume, memory, identity, entry } = slot;
@@ -355,7 +361,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
   }
   const hasStarted = member.recordedPod === incarnationName(member.name, incarnation);
-  if (slot.serving && !memory && (volume === undefined || volume.deleting)) {
+  const isVolumeGone = !memory && (volume === undefined ? !mayBeUnlabelled(s, slot, incarnation) : volume.deleting);
+  if (slot.serving && isVolumeGone) {
     return report(
       'Voter',
       'VolumeLost',
@@ -366,7 +373,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (s.clusterID !== undefined && hasStarted && memory && isPodless(slot)) {
     return report('Failed', 'MemoryLost', 'its Pod is gone, so its in-memory data is lost', true);
   }
-  if (s.clusterID !== undefined && hasStarted && !memory && (volume === undefined || volume.deleting)) {
+  if (s.clusterID !== undefined && hasStarted && isVolumeGone) {
     return report('Failed', 'VolumeLost', `volume ${incarnationName(member.name, incarnation)} is gone`, true);
   }
   if (pod?.tlsFailure !== undefined) {
@@ -374,8 +381,10 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     return report(phase, 'TLSHandshakeFailed', handshakeMessage(pod), true);
   }
   const alarmed = alarmReport(s, slot);
-  if (alarmed !== undefined) return alarmed;
   const notGrown = slot.serving ? expansionFailure(s, slot) : undefined;
+  // A lack of space must not hide that the expansion which was meant to end it has failed.
+  if (alarmed !== undefined)
+    return notGrown === undefined ? alarmed : { ...alarmed, message: `${alarmed.message}; ${notGrown}` };
   if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
   if (slot.serving) return report('Voter', 'Serving', 'serving clients');
   const joined =
@@ -425,10 +434,11 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const ready = slot.serving && pod?.tlsFailure === undefined;
   const old = before.conditions?.find(({ type }) => type === 'Ready');
   if (incarnation === undefined && before.phase === undefined && reported.phase !== 'Removed') return undefined;
-  // While a member is starting or restarting, only problems justify a write.
+  // While a member is starting or restarting, only problems and the wait for a node justify a write.
   const isTransient =
     !ready &&
     !reported.isProblem &&
+    reported.reason !== 'Unschedulable' &&
     (reported.phase === 'Provisioning' || reported.phase === 'Restarting' || reported.phase === 'Learner');
   if (isTransient && before.phase === undefined) return undefined;
   const wasProblem = old !== undefined && old.status === 'False' && PROBLEM_REASONS.has(old.reason);

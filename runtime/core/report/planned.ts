@@ -4,6 +4,7 @@
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { desiredSize, hasOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
@@ -70,6 +71,36 @@ export const waitsAfterDrain = (s: ClusterState, slot: Slot): boolean =>
   s.occupied.length > 1 &&
   slot.pod?.unschedulable !== undefined &&
   !isRestartOverdue(s, slot);
+
+/** How long an autoscaler may take to add a node. */
+const NEW_NODE_TIMEOUT_MS = 300_000;
+
+/** Whether the Pod is unschedulable, but an autoscaler, which acts only on such Pods, may still add a node for it. */
+export const mayGetNewNode = (s: ClusterState, pod: ObservedPod | undefined): boolean =>
+  pod?.unschedulable !== undefined && s.observed.now - pod.createdAt <= NEW_NODE_TIMEOUT_MS;
+
+/** Whether members are being added to make up for ones that the cluster has lost, rather than to scale it up. */
+const isRegainingMembers = ({ quorum }: ClusterState): boolean =>
+  (quorum?.status.pastChanges ?? [])
+    .filter(({ outcome }) => outcome !== 'abandoned')
+    .reduce((lost, { kind }) => {
+      if (kind === 'AddMember') return Math.max(0, lost - 1);
+      if (kind === 'ReplaceMember' || kind === 'RemoveOrphan') return lost + 1;
+      return kind === 'RecoverQuorum' || kind === 'RestoreInPlace' ? (quorum?.spec.replicas ?? 1) - 1 : 0;
+    }, 0) > 0;
+
+/**
+ * Whether the member waits for a new node as part of a bootstrap, scale-up, rollout or resumption. After a failure the
+ * same wait is a problem at once, because the cluster has lost redundancy, and so is a wait that clients have to share.
+ */
+export const waitsForNewNode = (s: ClusterState, slot: Slot): boolean => {
+  if (!mayGetNewNode(s, slot.pod)) return false;
+  const { kind, target } = s.quorum?.status.operation ?? {};
+  if (kind === 'AddMember' && target === slot.member.name) return !isRegainingMembers(s);
+  const before = previousPhase(s);
+  if (s.clusterID === undefined || before === 'Bootstrapping' || before === 'Resuming') return true;
+  return before === 'Updating' && s.occupied.length > 1;
+};
 
 /**
  * Whether the member is voting again after its restart in a rollout. On a busy node, a new Pod's readiness can flap

@@ -9,9 +9,12 @@ import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
-import { isHealthyVoter, majority } from '../cluster/state.ts';
+import { isHealthyVoter, isListed, majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
+import { spaceExhausted } from '../repair/space.ts';
+import { expansionFailure } from '../updates/volume-expansion.ts';
+import { mayGetNewNode } from './planned.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
 
@@ -104,6 +107,10 @@ const describeCurrentWait = ({ decision: { about, step }, notReadyCause }: State
 
 const progressing = (state: State): ConditionValue => {
   const { s, decision, phase, isReconciled, notReadyCause } = state;
+  // The other conditions report the full database, which would hide that the attempt to enlarge it has failed.
+  const isFull = decision.step.do === 'AskHuman' && decision.step.reason === 'SpaceExhausted';
+  const [notGrown] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];
+  if (notGrown !== undefined) return { status: 'False', reason: 'VolumeNotGrown', message: notGrown };
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
   // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
   if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
@@ -138,7 +145,8 @@ const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefin
   if (operation?.kind !== 'Restore') return undefined;
   const began = Date.parse(operation.since);
   if (s.observed.now - began < RESTORE_GRACE_MS) return undefined;
-  if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
+  const waitsForNode = allPods(s).some((pod) => mayGetNewNode(s, pod));
+  if (step.do === 'Wait' && step.reason !== 'Restoring' && !waitsForNode) return step;
   // Every retry looks healthy at first. Setting the condition to False would reset an alert's `for` timer, so the alert
   // would never fire.
   const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
@@ -161,6 +169,9 @@ const degraded = (state: State): ConditionValue => {
 
 const stalled = ({ s, decision: { about, step }, phase, problems, membershipChange }: State): ConditionValue => {
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
+  // A rejected expansion is retried, so the rule that asks for space is not reached.
+  const full = step.do === 'GrowVolumes' && isListed(s) ? spaceExhausted.evaluate(s) : undefined;
+  if (full?.do === 'AskHuman') return { ...full, status: 'True' };
   // Members that need manual action. With quorum, the controller replaces an unrecoverable member by itself.
   const stuck = problems.find(
     ({ report }) => REFUSALS.includes(report.reason) || (phase === 'QuorumLost' && report.phase === 'Failed'),

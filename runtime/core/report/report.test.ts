@@ -13,6 +13,7 @@ import {
   type Simulation,
   turn,
 } from '../../../test/scenarios/simulate.ts';
+import { unknown } from '../cluster/fact.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 import { memberReport } from './member-report.ts';
@@ -80,8 +81,13 @@ describe('the member status', () => {
       { phase: 'Provisioning', reason: 'Starting', isProblem: false, message: /is starting/ },
     ],
     [
-      'stays unschedulable',
+      'waits for a new node',
       `${bootstrapping} | pod aaaaa new age=9 unschedulable="0/3 nodes" | volume aaaaa`,
+      { phase: 'Provisioning', reason: 'Unschedulable', isProblem: false, message: /0\/3 nodes/ },
+    ],
+    [
+      'stays unschedulable',
+      `${bootstrapping} | pod aaaaa new age=301 unschedulable="0/3 nodes" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'Unschedulable', isProblem: true, message: /0\/3 nodes/ },
     ],
     [
@@ -235,6 +241,17 @@ describe('the cluster status', () => {
     assert.equal(condition(status, 'Available').reason, 'QuorumAvailable');
     assert.equal(condition(status, 'Ready').status, 'False');
     assert.match(condition(status, 'Degraded').message ?? '', /demo-2/);
+  });
+
+  it('does not report a volume as lost while the API server cannot confirm it', () => {
+    const third = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc';
+    for (const pod of ['', ' | pod ccccc running ready voter proven | answers c1/c1@9 leader=a1']) {
+      const observed = parseObserved(threeMembers({ 2: `${third}${pod}` }));
+      assert.equal(condition(statusFor(observed), 'Degraded').reason, 'VolumeLost');
+      const status = statusFor({ ...observed, unlabelled: unknown('the API server timed out') });
+      assert.doesNotMatch(JSON.stringify(status), /VolumeLost/);
+      assert.equal(condition(status, 'Degraded').reason, pod === '' ? 'ReadFailed' : 'Settled');
+    }
   });
 
   describe('while one member is down', () => {

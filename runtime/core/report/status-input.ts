@@ -25,6 +25,8 @@ export type StatusInput = {
   readonly serving: number;
   readonly voters: number;
   readonly problems: readonly MemberProblem[];
+  /** The members that wait for a new node, which is not a problem yet. */
+  readonly unscheduled: readonly MemberProblem[];
 };
 
 /** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
@@ -92,6 +94,7 @@ export const buildStatusInput = (
 ): StatusInput => {
   const { clusterState: s } = decision;
   const { membership } = s.observed;
+  const reports = s.slots.map((slot) => ({ name: slot.member.name, report: memberReport(s, slot) }));
   const input: Omit<StatusInput, 'phase'> = {
     s,
     decision,
@@ -101,10 +104,8 @@ export const buildStatusInput = (
     voters: membership.known
       ? membership.value.members.filter(({ isLearner }) => !isLearner).length
       : (status.voters?.length ?? spec.replicas),
-    problems: s.slots.flatMap((slot): MemberProblem[] => {
-      const report = memberReport(s, slot);
-      return report.isProblem ? [{ name: slot.member.name, report }] : [];
-    }),
+    problems: reports.filter(({ report }) => report.isProblem),
+    unscheduled: reports.filter(({ report }) => !report.isProblem && report.reason === 'Unschedulable'),
   };
   return { ...input, phase: determinePhase(input) };
 };

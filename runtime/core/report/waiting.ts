@@ -151,7 +151,7 @@ const accessProblem = (s: ClusterState): Cause | undefined =>
  * Why the cluster does not match the spec. Causes are checked in order of importance, and only the first is reported.
  */
 const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membershipChange: Cause | undefined): Cause => {
-  const { s, decision, error, phase, replicas, serving, problems } = input;
+  const { s, decision, error, phase, replicas, serving, problems, unscheduled } = input;
   const { step, about } = decision;
   const [problem] = problems;
   if (step.do === 'AskHuman') return step;
@@ -163,12 +163,15 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
   // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
   const canRecover = about === 'Recovery' || recoveryAdvice(s) !== undefined;
   if (wait !== undefined && phase === 'QuorumLost' && canRecover) return wait;
+  if (wait?.reason === 'DefragWaiting' && activeAlarms(s).length > 0) return wait;
   if (wait !== undefined && about === 'Certificates' && !isReconciled) return wait;
   if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
   if (problem !== undefined && !(phase === 'QuorumLost' && UNREACHABLE_REASONS.has(problem.report.reason))) {
     return summarizeProblems(problems, problem.report.reason);
   }
-  if (wait?.reason === 'Downgrading') return wait;
+  if (unscheduled.length > 0 && phase !== 'Degraded' && phase !== 'QuorumLost')
+    return summarizeProblems(unscheduled, 'Unschedulable');
+  if (wait?.reason === 'Downgrading' || wait?.reason === 'ReadFailed') return wait;
   if (phase === 'Updating') return rolloutProgress(s);
   const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
   if (drained !== undefined && phase === 'Moving') {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node } from 'kubernetes-types/core/v1.js';
+import { EVICTION_ANNOTATIONS } from '../../../api/names.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { assertNoOutage, writer } from '../client.ts';
 import { clusterSelector, condition, etcdCluster, getCluster, podOf, podsOf, ready } from '../etcd-cluster.ts';
@@ -10,6 +11,9 @@ import { assertSingleCluster, callGateway } from '../identity.ts';
 import { inNamespace, type TestNamespace } from '../namespace.ts';
 
 const nodes = resources.nodes as Resource<Node>;
+
+/** Karpenter announces a drain with this taint instead of a cordon. */
+const KARPENTER_TAINT = 'karpenter.sh/disrupted:NoSchedule';
 
 const leaderOf = async (ns: TestNamespace): Promise<string> =>
   (await getCluster(ns, 'demo')).status?.leader ?? notYet('there is no leader');
@@ -31,6 +35,12 @@ test(
   inNamespace('drain', async (ns, t) => {
     await ns.apply(etcdCluster('demo'));
     await ready(ns, 'demo');
+    await eventually('cluster-autoscaler may evict the members', async () => {
+      const values = (await podsOf(ns, 'demo')).map(
+        ({ metadata }) => metadata.annotations?.[EVICTION_ANNOTATIONS.safeToEvict],
+      );
+      assert.deepEqual(values, ['true', 'true', 'true']);
+    });
     const before = await assertSingleCluster(ns, 'demo', 3);
     const hosts = [...new Set((await podsOf(ns, 'demo')).map(({ spec }) => spec?.nodeName ?? ''))];
     if (hosts.length < 3) return t.skip('needs three schedulable nodes');
@@ -45,10 +55,14 @@ test(
       try {
         if (wasLeader) {
           const old = await leaderOf(ns);
-          await ns.kubectl(['cordon', host]);
-          await eventually('another member is the leader', async () => {
-            if ((await leaderOf(ns)) === old) notYet(`${old} leads`);
-          });
+          await ns.kubectl(['taint', 'node', host, KARPENTER_TAINT]);
+          try {
+            await eventually('another member is the leader', async () => {
+              if ((await leaderOf(ns)) === old) notYet(`${old} leads`);
+            });
+          } finally {
+            await ns.kubectl(['taint', 'node', host, `${KARPENTER_TAINT}-`]);
+          }
           assert.equal((await podOf(ns, old)).metadata.uid, mine.metadata.uid, 'the former leader keeps its Pod');
         }
         const began = performance.now();
