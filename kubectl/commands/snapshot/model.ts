@@ -68,7 +68,7 @@ const snapshotProblem = (snapshot: EtcdSnapshot): Cause | undefined => {
   const ready = findCondition(snapshot, 'Ready');
   const proven = findCondition(snapshot, 'Proven');
   const bad = ready?.status === 'False' && ready.reason !== 'SnapshotRunning' ? ready : undefined;
-  const found = bad ?? (proven?.status === 'False' ? proven : undefined);
+  const found = bad ?? (proven?.status === 'False' || snapshot.status?.blockedSince !== undefined ? proven : undefined);
   return found === undefined ? undefined : causeOf(found);
 };
 
