@@ -85,7 +85,7 @@ const ISOLAZYD: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * Plugin modules that must be loaded lazily, with the additional paths that they may import. `simulate` dry-runs an edit with the
- * operator's own rules, which are more code than all other commands together. Three modules in `files` load the YAML library.
+ * operator's own rules, which are more code than all other commands together. Some modules in `files` load the YAML library.
  * `browser` runs in the web page.
  */
 const LAZY: Readonly<Record<string, readonly string[]>> = {
@@ -100,6 +100,7 @@ const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/files/parse.ts': [],
   'kubectl/files/print.ts': [],
   'kubectl/files/yaml-document.ts': [],
+  'kubectl/files/yaml-syntax.ts': [],
   'kubectl/commands/ui/assets.ts': [],
   'kubectl/commands/ui/browser/': [],
 };

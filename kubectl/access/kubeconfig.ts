@@ -181,7 +181,7 @@ export const resolveLogin = (files: readonly ConfigFile[], flags: AccessFlags, n
   const server = flags.server ?? text(cluster?.value.server);
   if (cluster === undefined || server === undefined) {
     throw new KubeconfigError(
-      `${formatPaths(files)}: there is no server for cluster "${clusterName}" of context "${name}".`,
+      `${formatPaths(files)}: there is no server for cluster "${clusterName}" of context "${name}". Check the name and its server in: kubectl config view`,
     );
   }
   const userName = flags.user ?? text(context?.value.user);

@@ -25,6 +25,10 @@ describe('the parser rejects, with the line and advice,', () => {
   it('text that kubectl would drop or read differently without saying so', () => {
     assert.throws(() => parse(`a: 1\n...\n${manifest('')}`), { message: /^f:3: kubectl ignores what follows/ });
     assert.throws(() => parse(manifest('# a\u2028replicas: 9')), { message: /^f:4: .*U\+2028/ });
+    assert.throws(() => parse('  a: 1\nb: 2'), { message: /^f:2: invalid YAML\. Check the indentation/ });
+    assert.throws(() => parse('a: {b:, c: 1}'), { message: 'f:1: invalid YAML. Put a space before ",".' });
+    assert.throws(() => parse('a: [!b]'), { message: 'f:1: invalid YAML. Put a space before "]".' });
+    assert.throws(() => parse('a: &b:c'), { message: /^f:1: invalid YAML\. Name an anchor/ });
   });
 
   it('aliases that exceed the limits only as long strings, across documents or in depth', () => {

@@ -4,16 +4,8 @@
  */
 import { isRecord } from '../util/fields.ts';
 import { FileError, formatPlace, type TextFile } from './read.ts';
-import {
-  createAliasBudget,
-  createLineFinder,
-  type Excerpt,
-  lineAt,
-  MAX_DEPTH,
-  type Path,
-  parseYamlDocument,
-  TOO_DEEP,
-} from './yaml-document.ts';
+import { createAliasBudget, createLineFinder, type Path, parseYamlDocument } from './yaml-document.ts';
+import { type Excerpt, lineAt, MAX_DEPTH, TOO_DEEP } from './yaml-syntax.ts';
 
 type Loaded<T> = {
   readonly value: T;

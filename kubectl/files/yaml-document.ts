@@ -1,113 +1,21 @@
-/** Parses one YAML document into the JSON value that kubectl makes of it. The `yaml` package provides the syntax. */
-import {
-  Composer,
-  type CST,
-  type ErrorCode,
-  isAlias,
-  isMap,
-  isNode,
-  isScalar,
-  isSeq,
-  Lexer,
-  type Node,
-  Parser,
-  type Scalar,
-  type YAMLMap,
-} from 'yaml';
+/** Converts one YAML document to the JSON value that kubectl makes of it. */
+import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type Scalar, type YAMLMap } from 'yaml';
 import { isRecord } from '../util/fields.ts';
-import { FileError, MAX_FILE_BYTES, MAX_FILE_MIB, type TextFile } from './read.ts';
+import { MAX_FILE_BYTES, MAX_FILE_MIB } from './read.ts';
 import { formatFloatKey, resolveScalar, type ScalarValue } from './scalars.ts';
-
-/** The part of a file that holds one document. */
-export type Excerpt = { readonly file: TextFile; readonly start: number; readonly end: number };
+import {
+  compose,
+  type Excerpt,
+  errorAt,
+  lineAt,
+  MAX_DEPTH,
+  rejectControlCharacters,
+  TEMPLATE,
+  TOO_DEEP,
+} from './yaml-syntax.ts';
 
 /** The keys and list indexes that lead to a value. */
 export type Path = readonly (string | number)[];
-
-/** Far more than any Kubernetes object needs, and little enough for recursive code. */
-export const MAX_DEPTH = 200;
-export const TOO_DEEP = `is nested more than ${MAX_DEPTH} levels deep. Check the brackets and the indentation.`;
-
-export const lineAt = ({ text }: TextFile, offset: number): number => {
-  let line = 1;
-  for (let at = text.indexOf('\n'); at >= 0 && at < offset; at = text.indexOf('\n', at + 1)) line++;
-  return line;
-};
-
-const errorAt = ({ file, start }: Excerpt, offset: number, problem: string): FileError =>
-  new FileError(file.name, lineAt(file, start + offset), problem);
-
-const TEMPLATE = 'If it is a template, render it first, for example with helm template.';
-
-/** Replaces the library's messages, which may quote the file. */
-const SYNTAX_ADVICE: Partial<Record<ErrorCode, string>> = {
-  BAD_DQ_ESCAPE: 'Double the backslash, or use single quotes.',
-  BAD_SCALAR_START: 'Put the value in quotes.',
-  BLOCK_AS_IMPLICIT_KEY: 'Indent the keys of a map equally, and quote a value that contains ": ".',
-  MISSING_CHAR: 'Check for a missing quote, bracket, comma, colon or space.',
-  MULTILINE_IMPLICIT_KEY: 'Write "key: value", with a space after the colon.',
-  TAB_AS_INDENT: 'Indent with spaces instead of tabs.',
-};
-
-/** go-yaml rejects these, except for the line and paragraph separators, at which it ends even a comment. */
-const RAW_CONTROL = /[^\P{Cc}\t\n]|[\u2028\u2029\ufffe\uffff]/u;
-
-type LexerState = 'parseFlowCollection' | 'parseQuotedScalar';
-type LexerInternals = Record<LexerState, () => Generator<string, unknown>> & { indentNext: number };
-
-/**
- * go-yaml accepts any indentation inside brackets and quotes. The library has no option for that, so this suspends its
- * private minimum in those two states.
- */
-const createLenientLexer = (): Lexer => {
-  const lexer = new Lexer();
-  const internals = lexer as unknown as LexerInternals;
-  for (const state of ['parseFlowCollection', 'parseQuotedScalar'] as const) {
-    const original = internals[state].bind(lexer);
-    internals[state] = function* () {
-      const { indentNext } = internals;
-      internals.indentNext = 0;
-      const next = yield* original();
-      internals.indentNext = indentNext;
-      return next;
-    };
-  }
-  return lexer;
-};
-
-/** Checks the depth while parsing, because the library needs seconds to reach its own limit. */
-function* tokenize(excerpt: Excerpt, lexemes: Iterable<string>): Generator<CST.Token> {
-  const parser = new Parser();
-  for (const lexeme of lexemes) {
-    yield* parser.next(lexeme);
-    // The stack also holds the document and the current scalar.
-    if (parser.stack.length > MAX_DEPTH + 2) throw errorAt(excerpt, parser.offset, TOO_DEEP);
-  }
-  yield* parser.end();
-}
-
-const compose = (excerpt: Excerpt): Node | null => {
-  const text = excerpt.file.text.slice(excerpt.start, excerpt.end);
-  const composeWith = (lexer: Lexer) => {
-    const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
-    const [document, next] = composer.compose(tokenize(excerpt, lexer.lex(text)), true, text.length);
-    // Unlike the specification, go-yaml needs no space before a comment that follows a quote or a bracket.
-    const error = document?.errors.find(({ code, pos }) => code !== 'MISSING_CHAR' || text[pos[0]] !== '#');
-    return { document, next, error };
-  };
-  const strict = composeWith(new Lexer());
-  const { document, next, error } = strict.error === undefined ? strict : composeWith(createLenientLexer());
-  // The strict lexer reports an unclosed quote or bracket near its start, and the lenient one at the end of the text.
-  if (error !== undefined && strict.error !== undefined) {
-    const advice = SYNTAX_ADVICE[strict.error.code] ?? 'Check the indentation, quotes and brackets.';
-    const template = text.includes('{{') ? ` ${TEMPLATE}` : '';
-    throw errorAt(excerpt, strict.error.pos[0], `invalid YAML. ${advice}${template}`);
-  }
-  if (next !== undefined) {
-    throw errorAt(excerpt, next.range[0], 'kubectl ignores what follows "...". Separate documents with "---".');
-  }
-  return document?.contents ?? null;
-};
 
 /** The state of converting one document. The budget is shared by all documents of a file. */
 type Conversion = {
@@ -172,7 +80,7 @@ const expand = (conversion: Conversion, alias: Node, value: unknown, depth: numb
 const isMergeKey = (key: unknown): boolean =>
   isScalar(key) &&
   key.source === '<<' &&
-  (key.tag === undefined ? key.type === 'PLAIN' : key.tag === `${TAG_PREFIX}merge`);
+  (key.tag === undefined ? key.type === 'PLAIN' : key.tag === '!' || key.tag === `${TAG_PREFIX}merge`);
 
 /** The last of two equal keys wins. Unlike in the specification, a merge key also overrides the keys above it. */
 const convertMap = (conversion: Conversion, { items }: YAMLMap, depth: number): object =>
@@ -213,14 +121,9 @@ const convertNode = (conversion: Conversion, node: unknown, depth: number): unkn
   return value;
 };
 
-/** Expects line breaks to be `\n`. Throws a {@link FileError} for a document that kubectl would not read. */
+/** Expects line breaks to be `\n`. Throws a FileError for a document that kubectl would not read. */
 export const parseYamlDocument = (excerpt: Excerpt, budget: AliasBudget): unknown => {
-  const control = RAW_CONTROL.exec(excerpt.file.text.slice(excerpt.start, excerpt.end));
-  if (control !== null) {
-    const code = control[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
-    const advice = `Remove it, or write \\u${code} in double quotes.`;
-    throw errorAt(excerpt, control.index, `invalid YAML: control character U+${code}. ${advice}`);
-  }
+  rejectControlCharacters(excerpt);
   const conversion = { excerpt, anchors: new Map(), budget };
   const root = compose(excerpt);
   return toJsonValue(conversion, root, convertNode(conversion, root, 0));

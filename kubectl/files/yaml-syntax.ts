@@ -1,0 +1,143 @@
+/** Builds the syntax tree of one YAML document with the `yaml` package, adjusted to the grammar of kubectl's go-yaml. */
+import { Composer, CST, type ErrorCode, Lexer, type Node, Parser } from 'yaml';
+import { FileError, type TextFile } from './read.ts';
+
+/** The part of a file that holds one document. */
+export type Excerpt = { readonly file: TextFile; readonly start: number; readonly end: number };
+
+/** Far more than any Kubernetes object needs, and little enough for recursive code. */
+export const MAX_DEPTH = 200;
+export const TOO_DEEP = `is nested more than ${MAX_DEPTH} levels deep. Check the brackets and the indentation.`;
+
+export const lineAt = ({ text }: TextFile, offset: number): number => {
+  let line = 1;
+  for (let at = text.indexOf('\n'); at >= 0 && at < offset; at = text.indexOf('\n', at + 1)) line++;
+  return line;
+};
+
+export const errorAt = ({ file, start }: Excerpt, offset: number, problem: string): FileError =>
+  new FileError(file.name, lineAt(file, start + offset), problem);
+
+export const TEMPLATE = 'If it is a template, render it first, for example with helm template.';
+
+/** Replaces the library's messages, which may quote the file. */
+const SYNTAX_ADVICE: Partial<Record<ErrorCode, string>> = {
+  BAD_DQ_ESCAPE: 'Double the backslash, or use single quotes.',
+  BAD_SCALAR_START: 'Put the value in quotes.',
+  BLOCK_AS_IMPLICIT_KEY: 'Indent the keys of a map equally, and quote a value that contains ": ".',
+  MISSING_CHAR: 'Check for a missing quote, bracket, comma, colon or space.',
+  MULTILINE_IMPLICIT_KEY: 'Write "key: value", with a space after the colon.',
+  TAB_AS_INDENT: 'Indent with spaces instead of tabs.',
+};
+
+/** Mistakes from copying and pasting, which the text of the line explains better than the library's error code. */
+const LINE_ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/^\s*```/, 'Remove the Markdown code fence.'],
+  [/^\s*\/[/*]/, 'Remove the comment. JSON has none, and those of YAML start with "#".'],
+  [/\u00a0/, 'Replace the non-breaking space with an ordinary one.'],
+];
+
+const syntaxError = (excerpt: Excerpt, text: string, offset: number, advice: string): FileError => {
+  const line = text.slice(text.lastIndexOf('\n', offset - 1) + 1).split('\n', 1)[0] ?? '';
+  const best = LINE_ADVICE.find(([pattern]) => pattern.test(line))?.[1] ?? advice;
+  return errorAt(excerpt, offset, `invalid YAML. ${best}${text.includes('{{') ? ` ${TEMPLATE}` : ''}`);
+};
+
+/** go-yaml rejects these, except for the line and paragraph separators, at which it ends even a comment. */
+const RAW_CONTROL = /[^\P{Cc}\t\n]|[\u2028\u2029\ufffe\uffff]/u;
+
+export const rejectControlCharacters = (excerpt: Excerpt): void => {
+  const control = RAW_CONTROL.exec(excerpt.file.text.slice(excerpt.start, excerpt.end));
+  if (control !== null) {
+    const code = control[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+    const advice = `Remove it, or write \\u${code} in double quotes.`;
+    throw errorAt(excerpt, control.index, `invalid YAML: control character U+${code}. ${advice}`);
+  }
+};
+
+type LexerState = 'parseFlowCollection' | 'parseQuotedScalar';
+type LexerInternals = Record<LexerState, () => Generator<string, unknown>> & { indentNext: number };
+
+/**
+ * go-yaml accepts any indentation inside brackets and quotes. The library has no option for that, so this suspends its
+ * private minimum in those two states.
+ */
+const createLenientLexer = (): Lexer => {
+  const lexer = new Lexer();
+  const internals = lexer as unknown as LexerInternals;
+  for (const state of ['parseFlowCollection', 'parseQuotedScalar'] as const) {
+    const original = internals[state].bind(lexer);
+    internals[state] = function* () {
+      const { indentNext } = internals;
+      internals.indentNext = 0;
+      const next = yield* original();
+      internals.indentNext = indentNext;
+      return next;
+    };
+  }
+  return lexer;
+};
+
+/**
+ * Returns a function that takes each lexeme in turn, and gives advice at those that go-yaml splits differently than the
+ * specification. For example, it reads `{a:, b: 1}` with the key `a:`, and `[?a]` as a list with a map.
+ */
+const createAmbiguityCheck = (): ((lexeme: string) => string | undefined) => {
+  let brackets = 0;
+  let [beforeLast, last]: (string | null)[] = [];
+  let isText = false;
+  return (lexeme) => {
+    const type = isText ? 'text' : CST.tokenType(lexeme);
+    // The lexer announces an unquoted scalar, even an empty one, with a marker.
+    isText = type === 'scalar';
+    if (isText || lexeme === '') return undefined;
+    const closes = type === 'flow-map-end' || type === 'flow-seq-end';
+    const needsSpace = last === 'tag' || (last === 'map-value-ind' && beforeLast === 'text');
+    [beforeLast, last] = [last, type];
+    if (brackets > 0 && needsSpace && (closes || type === 'comma')) return `Put a space before "${lexeme}".`;
+    if (brackets > 0 && type === 'text' && /^:|\?/.test(lexeme)) return 'Put the value in quotes.';
+    if (type === 'anchor' && !/^&[\w-]+$/.test(lexeme))
+      return 'Name an anchor with letters, digits, "-" and "_", or quote a value that starts with "&".';
+    if (type === 'flow-map-start' || type === 'flow-seq-start') brackets++;
+    else if (closes) brackets--;
+    else if (type === 'flow-error-end') brackets = 0;
+    return undefined;
+  };
+};
+
+/** Checks the depth while parsing, because the library needs seconds to reach its own limit. */
+function* tokenize(excerpt: Excerpt, text: string, lexer: Lexer): Generator<CST.Token> {
+  const parser = new Parser();
+  const findAmbiguity = createAmbiguityCheck();
+  for (const lexeme of lexer.lex(text)) {
+    const advice = findAmbiguity(lexeme);
+    if (advice !== undefined) throw syntaxError(excerpt, text, parser.offset, advice);
+    yield* parser.next(lexeme);
+    // The stack also holds the document and the current scalar.
+    if (parser.stack.length > MAX_DEPTH + 2) throw errorAt(excerpt, parser.offset, TOO_DEEP);
+  }
+  yield* parser.end();
+}
+
+/** The root node of a document, with all scalars as strings. Expects line breaks to be `\n`. */
+export const compose = (excerpt: Excerpt): Node | null => {
+  const text = excerpt.file.text.slice(excerpt.start, excerpt.end);
+  const composeWith = (lexer: Lexer) => {
+    const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
+    const [document, next] = composer.compose(tokenize(excerpt, text, lexer), true, text.length);
+    // Unlike the specification, go-yaml needs no space before a comment that follows a quote or a bracket.
+    const error = document?.errors.find(({ code, pos }) => code !== 'MISSING_CHAR' || text[pos[0]] !== '#');
+    return { document, next, error };
+  };
+  const strict = composeWith(new Lexer());
+  const { document, next, error } = strict.error === undefined ? strict : composeWith(createLenientLexer());
+  // The strict lexer reports an unclosed quote or bracket near its start, and the lenient one at the end of the text.
+  if (error !== undefined && strict.error !== undefined) {
+    const advice = SYNTAX_ADVICE[strict.error.code] ?? 'Check the indentation, quotes and brackets.';
+    throw syntaxError(excerpt, text, strict.error.pos[0], advice);
+  }
+  if (next !== undefined) {
+    throw errorAt(excerpt, next.range[0], 'kubectl ignores what follows "...". Separate documents with "---".');
+  }
+  return document?.contents ?? null;
+};
