@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../../test/controllers/harness.ts';
 import { explain } from './explain/command.ts';
+import { manifests } from './manifests/command.ts';
 import { recover } from './recover/command.ts';
 import { snapshotTakeCommand } from './snapshot/command.ts';
 import { status } from './status/command.ts';
@@ -23,6 +24,13 @@ describe('a missing permission', () => {
     await assert.rejects(
       runAs(forbidding(harness, 'get etcdquorums'), recover, { name: CLUSTER }),
       /Cannot determine whether demo has lost quorum: you lack permission to get etcdquorums/,
+    );
+  });
+
+  it('is named by manifests', async () => {
+    await assert.rejects(
+      runAs(forbidding(harness, 'list pods'), manifests, { name: CLUSTER }),
+      /cannot be read: you lack permission to list pods/,
     );
   });
 

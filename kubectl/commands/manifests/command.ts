@@ -5,6 +5,7 @@ import type { Command } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { printManifests } from '../../cli/print-manifests.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
+import { missingIn } from '../../cluster/observed.ts';
 import { buildPlainManifests } from './model.ts';
 
 export const manifests: Command = {
@@ -19,6 +20,8 @@ still manages the cluster. See docs/guides/migrating-away.md`,
     const { kube, namespace } = connection;
     const reader = createReader(connection, ctx);
     const observed = await readCluster(reader, namespace, name, ctx.now);
+    const [missing] = missingIn([observed.members, observed.pods]);
+    if (missing !== undefined) throw new CommandError(`The members of ${name} cannot be read: ${missing.why}.`);
     const { signal, deadlineMs } = reader;
     const labelSelector = `${LABELS.cluster}=${name}`;
     const services = await kube.list(resources.services, { namespace, labelSelector, signal, deadlineMs });
