@@ -36,6 +36,8 @@ export type SimulatedStep = {
    * this step.
    */
   readonly unsure?: true;
+  /** The user cannot read whether the StorageClass allows this expansion. */
+  readonly unchecked?: true;
 };
 
 /** The steps that temporarily stop a member. */

@@ -231,6 +231,7 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
     assert.doesNotMatch(refused.output, /is expanded while/);
     for (const permission of ['list storageclasses', 'list persistentvolumeclaims']) {
       const { output } = await planFile(larger, permission);
+      assert.match(output, /is expanded while the member runs, if its StorageClass allows that/);
       assert.match(output, new RegExp(`Not shown +whether the StorageClass allows .*permission to ${permission}`));
     }
     const expandable = { metadata: { name: 'local' }, provisioner: 'x', allowVolumeExpansion: true };

@@ -22,8 +22,8 @@ const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) =
   DisableAuth: () => 'etcd disables authentication, so clients no longer need a password',
 };
 
-const stepText = ({ do: what, member = '', leads, unsure }: SimulatedStep): string =>
-  `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
+const stepText = ({ do: what, member = '', leads, unsure, unchecked }: SimulatedStep): string =>
+  `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${unchecked === true ? ', if its StorageClass allows that' : ''}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
 const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterForecast): string => {
   if (resumes !== undefined) {

@@ -33,7 +33,11 @@ export const withExpansionCheck = async (
   { kube, signal, deadlineMs }: Reader,
 ): Promise<Checked> => {
   if (!simulated.steps.some((step) => step.do === 'GrowVolume')) return simulated;
-  const unchecked = (missing: NotShown): Checked => ({ ...simulated, notShown: [...simulated.notShown, missing] });
+  const unchecked = (missing: NotShown): Checked => ({
+    ...simulated,
+    steps: simulated.steps.map((step) => (step.do === 'GrowVolume' ? { ...step, unchecked: true } : step)),
+    notShown: [...simulated.notShown, missing],
+  });
   if (!volumes.known) return unchecked(volumes.missing);
   const classes = await tryRead(
     EXPANSION,
