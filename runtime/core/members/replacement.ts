@@ -1,6 +1,7 @@
 /** Chooses the next membership change. */
 
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import { desiredSize } from '../cluster/old-members.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -143,7 +144,7 @@ export const scale: Rule<Listed> = {
         do: 'BeginOperation',
         kind: 'RemoveMember',
         target: leaving.member.name,
-        why: `scaling down from ${occupied.length} to ${want} members`,
+        why: `scaling down from ${occupied.length} to ${pluralize(want, 'member')}`,
         ...omitUndefined({ memberID: leaving.memberID }),
       };
     }

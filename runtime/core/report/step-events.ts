@@ -6,6 +6,7 @@
 import type { EventDetails } from '../../../api/event-details.ts';
 import { LABELS } from '../../../api/names.ts';
 import { adviceClause } from '../../../api/password-clients.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 
@@ -44,7 +45,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       return {
         type: 'Normal',
         reason: 'Bootstrapping',
-        message: `attempt ${step.attempt} to bootstrap a cluster of ${step.members.length} members`,
+        message: `attempt ${step.attempt} to bootstrap a cluster of ${pluralize(step.members.length, 'member')}`,
       };
     case 'AbandonAttempt':
       return { type: 'Warning', reason: 'BootstrapRestarted', message: step.why };

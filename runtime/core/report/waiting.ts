@@ -179,11 +179,20 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
     return { reason: 'Unschedulable', message, details: { members: [drained.member.name] } };
   }
   if (phase === 'Resuming')
-    return { reason: 'Starting', message: `${replicas} members are restarting with their existing data` };
+    return {
+      reason: 'Starting',
+      message:
+        replicas === 1
+          ? 'the member is restarting with its existing data'
+          : `${replicas} members are restarting with their existing data`,
+    };
   if (wait !== undefined && about === 'RestoreAtStart') return wait;
   if (phase === 'Pending' || phase === 'Bootstrapping') {
     // The message omits the number of started members, because every change would cost a status write.
-    return { reason: 'Bootstrapping', message: `${replicas} members are starting for the first time` };
+    return {
+      reason: 'Bootstrapping',
+      message: `${replicas === 1 ? 'the member is' : `${replicas} members are`} starting for the first time`,
+    };
   }
   if (membershipChange !== undefined && phase !== 'QuorumLost') return membershipChange;
   const gap = wait === undefined && serving === replicas ? accessProblem(s) : undefined;
