@@ -4,7 +4,7 @@
  */
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
-import { GROUP, NON_ROOT_ID, parseOrdinal } from './names.ts';
+import { GROUP, NON_ROOT_ID } from './names.ts';
 import { omitUndefined } from './omit-undefined.ts';
 import { matchesSelector, toRequirements } from './selectors.ts';
 
@@ -15,12 +15,10 @@ export type HelperSource = Pick<EtcdMemberSpec, 'template' | 'helperPods' | 'hel
 
 /**
  * The spec of any member of the cluster, since they differ only in their names. Another operator may have EtcdMembers
- * in the same API group. Those have no template, and are recognized by their names.
+ * in the same API group. Those have no template.
  */
 export const helperSource = (cluster: string, members: readonly EtcdMember[]): EtcdMemberSpec | undefined =>
-  members.find(
-    ({ metadata, spec }) => spec.clusterName === cluster && parseOrdinal(cluster, metadata.name ?? '') !== undefined,
-  )?.spec;
+  members.find(({ spec }) => spec.clusterName === cluster && Object.hasOwn(spec, 'template'))?.spec;
 
 /**
  * The fields that helper Pods inherit from members and that policies can patch. Sidecars would keep a Pod running, a

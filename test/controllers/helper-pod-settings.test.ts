@@ -7,6 +7,7 @@ import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.
 import type { EtcdPolicy, EtcdPolicyPatchOperation } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import { helperSource } from '../../api/helper-pod.ts';
 import { LABELS, memberSelector, voterSelector } from '../../api/names.ts';
 import { quantityToNumber } from '../../api/quantity.ts';
 import { matchesSelector } from '../../api/selectors.ts';
@@ -187,6 +188,16 @@ it("a Pod with a store's ServiceAccount has no annotation with which the user co
   for (const [kind, { metadata: { annotations: has = {} } = {} }] of withAccount) {
     assert.deepEqual([has[image], has['sidecar.istio.io/inject'], has.team], [undefined, 'false', 'platform'], kind);
   }
+});
+
+it("inherits nothing from another cluster's member, or from one of another operator, which has no template", () => {
+  const own = render({});
+  const others = [
+    { ...own, spec: { clusterName: 'demo' } },
+    { ...own, spec: { ...own.spec, clusterName: 'other' } },
+  ] as EtcdMember[];
+  assert.equal(helperSource('demo', others), undefined);
+  assert.equal(helperSource('demo', [...others, own]), own.spec);
 });
 
 describe('the resources of helper Pods', () => {
