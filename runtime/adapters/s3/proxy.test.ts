@@ -79,4 +79,12 @@ describe('a proxy that refuses a tunnel', () => {
     });
     assert.equal(proxy.requests.length, 2);
   });
+
+  test('does not keep the agent running by leaving the connection open', { timeout: 30_000 }, async (t) => {
+    const { port, proxy } = await setUp(t);
+    proxy.refusals.push(403);
+    const store = openStore(t, { endpoint: `https://127.0.0.1:${port}`, env: { HTTPS_PROXY: proxy.url } });
+    await assert.rejects(store.remove('a.db'), /HTTP 403/);
+    await proxy.refusedClosed();
+  });
 });

@@ -24,12 +24,15 @@ export type ForwardProxy = {
   readonly requests: readonly string[];
   /** Statuses with which the next requests for a tunnel are refused. The connection stays open. */
   readonly refusals: number[];
+  /** Resolves once the client has closed all those connections. */
+  refusedClosed(): Promise<unknown>;
 };
 
 /** A proxy that sends everything to one loopback port, whichever host is requested. */
 export const forwardProxy = async (t: TestContext, port: number): Promise<ForwardProxy> => {
   const requests: string[] = [];
   const refusals: number[] = [];
+  const closing: Promise<unknown>[] = [];
   const record = (method = '', host = '', authorization = ''): void => {
     const login = Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
     requests.push(`${method} ${host} ${login}`.trim());
@@ -48,8 +51,14 @@ export const forwardProxy = async (t: TestContext, port: number): Promise<Forwar
     const status = refusals.shift() ?? 200;
     client.write(`HTTP/1.1 ${status} Status\r\n\r\n`);
     if (status === 200) pipeline(client, connect(port, '127.0.0.1'), client, () => undefined);
+    else closing.push(new Promise((resolve) => client.resume().on('end', resolve).on('close', resolve)));
   });
-  return { url: `http://127.0.0.1:${await listen(t, server)}`, requests, refusals };
+  return {
+    url: `http://127.0.0.1:${await listen(t, server)}`,
+    requests,
+    refusals,
+    refusedClosed: () => Promise.all(closing),
+  };
 };
 
 /** A store that is closed when the test ends, and by default does not retry. */

@@ -9,6 +9,16 @@ import type { ProxyEnv } from './proxy.ts';
 const CONNECTION_TIMEOUT_MS = 10_000;
 const SLICE_BYTES = 64 * 1024;
 
+/** Node.js does not close the connection to a proxy that refuses a tunnel, which would keep the process from exiting. */
+class TunnelClosingAgent extends HttpsAgent {
+  override createConnection(...[options, done]: Parameters<HttpsAgent['createConnection']>) {
+    return super.createConnection(options, (error, socket) => {
+      if (error !== null) socket?.destroy();
+      done?.(error, socket);
+    });
+  }
+}
+
 export const transportConfig = (
   { hasCustomCA, proxyEnv }: { readonly hasCustomCA: boolean; readonly proxyEnv: ProxyEnv | undefined },
   socketTimeout: number,
@@ -24,7 +34,7 @@ export const transportConfig = (
       ...timeouts,
       // Some proxies close a connection after each response without saying so, which would fail the next request.
       httpAgent: new HttpAgent({ ...proxy, keepAlive: proxyEnv === undefined }),
-      httpsAgent: new HttpsAgent({ ...proxy, keepAlive: true, allowPartialTrustChain: hasCustomCA }),
+      httpsAgent: new TunnelClosingAgent({ ...proxy, keepAlive: true, allowPartialTrustChain: hasCustomCA }),
     },
     // With such agents the SDK does not wait for the reply to this header, and some proxies reject it.
     expectContinueHeader: false,
