@@ -48,7 +48,8 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
         `--kubelet-client-key=${pkiFile('admin.key')}`,
         '--kubelet-preferred-address-types=InternalIP',
         '--authorization-mode=Node,RBAC',
-        '--enable-admission-plugins=NodeRestriction',
+        // OpenShift enables the second plugin, which checks the permissions of clients that set owner references.
+        '--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement',
         `--service-cluster-ip-range=${serviceNetwork}`,
         '--allow-privileged=true',
         // The API server runs on the host, which has no kube-proxy, so it must call webhooks at their Pod addresses.
