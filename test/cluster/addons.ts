@@ -71,19 +71,25 @@ export async function startProvisioner(): Promise<void> {
   await startDaemon(daemon('local-volumes'), [process.execPath, join(import.meta.dirname, 'local-volumes.ts')]);
 }
 
-export async function startRegistry(): Promise<void> {
-  if ((await findDaemon(daemon('registry'))) !== undefined) return;
+export function startRegistry(): Promise<void> {
+  return serveRegistry('registry', registryAddress);
+}
+
+/** Starts a registry as the daemon `name`, unless it is running. `settings` are added to its configuration. */
+export async function serveRegistry(name: string, address: string, settings: object = {}): Promise<void> {
+  if ((await findDaemon(daemon(name))) !== undefined) return;
   await mkdir(configDirectory, { recursive: true });
-  const config = join(configDirectory, 'registry.json');
+  const config = join(configDirectory, `${name}.json`);
   await writeFile(
     config,
     JSON.stringify({
       version: '0.1',
-      storage: { filesystem: { rootdirectory: join(stateDirectory, 'registry') }, delete: { enabled: true } },
-      http: { addr: registryAddress },
+      storage: { filesystem: { rootdirectory: join(stateDirectory, name) }, delete: { enabled: true } },
+      http: { addr: address },
+      ...settings,
     }),
   );
-  await startDaemon(daemon('registry'), ['docker-registry', 'serve', config]);
+  await startDaemon(daemon(name), ['docker-registry', 'serve', config]);
 }
 
 export async function installCrossplane(): Promise<void> {

@@ -10,6 +10,8 @@ import { cutPairs, localFaults } from './faults.ts';
 import { installOperator } from './install.ts';
 import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress } from './layout.ts';
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
+import { restrict, unrestrict } from './restricted/profile.ts';
+import { restrictedNamespace } from './restricted/settings.ts';
 
 const program = new Command('cluster').description(
   'A real three-node Kubernetes with Crossplane on this machine, for tests.',
@@ -75,6 +77,7 @@ program
     console.log(`${'Kubernetes'.padEnd(32)}${now.kubernetes}`);
     console.log(`${'registry address'.padEnd(32)}${registryAddress}`);
     console.log(`${'add-ons'.padEnd(32)}${now.addons.join(', ') || 'none'}`);
+    console.log(`${'profile'.padEnd(32)}${now.restricted ? 'restricted' : 'default'}`);
     console.log(`${'kubeconfig'.padEnd(32)}${adminKubeconfig}`);
     console.log(now.ready ? 'ready' : 'not ready; "npm run cluster -- up" repairs it');
     process.exitCode = now.ready ? 0 : 1;
@@ -89,6 +92,23 @@ program
     console.log(`${installed.runtimeImage}\n${installed.functionPackage}`);
     console.error(`installed in ${secondsSince(started)}`);
   });
+
+program
+  .command('restrict')
+  .description(
+    `apply the restricted profile, which taints all nodes and creates the namespace "${restrictedNamespace}"`,
+  )
+  .action(async () => {
+    refuseOtherCluster();
+    const started = performance.now();
+    await restrict();
+    console.error(`restricted in ${secondsSince(started)}`);
+  });
+
+program
+  .command('unrestrict')
+  .description('remove the restricted profile and its namespace; "up" and "install" do this too')
+  .action(() => unrestrict());
 
 program
   .command('load <archive...>')

@@ -19,6 +19,8 @@ export type ClusterImage = {
 };
 
 export const pauseImage = 'localhost/etcd-operator/pause:1';
+export const busyboxImage = 'docker.io/library/busybox:stable';
+export const etcdImageName = (version: string): string => `quay.io/coreos/etcd:v${version}`;
 export const corednsImage = `registry.k8s.io/coredns/coredns:v${versions.coredns}`;
 export const crossplaneImage = {
   repository: 'xpkg.crossplane.io/crossplane/crossplane',
@@ -34,7 +36,7 @@ const authorities = {
 
 export function etcdImage(version: string): ClusterImage {
   const build = etcdBuild(version);
-  const names = [`quay.io/coreos/etcd:v${version}`];
+  const names = [etcdImageName(version)];
   return {
     name: `etcd-${version}`,
     builds: [build],
@@ -71,7 +73,7 @@ const busybox: ClusterImage = {
       .split('\n')
       .filter((name) => name !== '' && name !== 'busybox');
     return {
-      names: ['docker.io/library/busybox:latest', 'docker.io/library/busybox:stable'],
+      names: ['docker.io/library/busybox:latest', busyboxImage],
       files: [{ path: '/bin/busybox', from: '/bin/busybox' }],
       links: applets.map((name) => ({ path: `/bin/${name}`, target: '/bin/busybox' })),
       cmd: ['/bin/sh'],

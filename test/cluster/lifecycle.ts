@@ -38,6 +38,7 @@ import {
 import { createPki } from './pki.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
 import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
+import { isRestricted, restrictedDaemons, unrestrict } from './restricted/profile.ts';
 
 const lockFile = `${stateDirectory}.lock`;
 
@@ -45,6 +46,7 @@ const daemonNames = [
   ...controlPlanePrograms,
   'registry',
   'local-volumes',
+  ...restrictedDaemons,
   ...argocdPrograms,
   ...nodeNames,
   ...nodeNames.flatMap((node) => nodePrograms.map((program) => `${node}-${program}`)),
@@ -99,9 +101,9 @@ export function neededBuilds(
 }
 
 /**
- * Starts or repairs the local cluster. If its etcd is still running, the cluster keeps its objects and all injected
- * faults are undone. Otherwise it is recreated, because its etcd does not fsync and the data may be corrupt after a
- * crash. A cluster that runs a different Kubernetes version than requested is also recreated.
+ * Starts or repairs the local cluster. If its etcd is still running, the cluster keeps its objects, and all injected
+ * faults and the restricted profile are undone. Otherwise it is recreated, because its etcd does not fsync and the data
+ * may be corrupt after a crash. A cluster that runs a different Kubernetes version than requested is also recreated.
  */
 export async function up(options: UpOptions = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
@@ -179,6 +181,7 @@ async function repair(record: ClusterRecord, parts: Parts): Promise<void> {
     else if (programs.length < nodePrograms.length) parts.progress(`starting the stopped components of node ${node}`);
   }
   await localFaults.healAll();
+  await unrestrict();
   // If a node was off, its Pods must start again.
   await waitForWorkloads(baseWorkloads);
   const missing = parts.addons.filter((addon) => !record.applied.includes(addon));
@@ -256,6 +259,7 @@ export type ClusterStatus = {
   readonly controlPlane: readonly { readonly program: string; readonly pid: number | undefined }[];
   readonly nodes: readonly NodeState[];
   readonly addons: readonly string[];
+  readonly restricted: boolean;
   readonly ready: boolean;
 };
 
@@ -281,5 +285,5 @@ export async function status(): Promise<ClusterStatus | undefined> {
     nodes.every((node) => node.powered && node.plugged && node.programs.length === nodePrograms.length) &&
     (await isApiServerReady());
   const addons = record.applied.filter((name) => name !== 'base');
-  return { kubernetes: record.kubernetes, controlPlane, nodes, addons, ready };
+  return { kubernetes: record.kubernetes, controlPlane, nodes, addons, restricted: isRestricted(), ready };
 }

@@ -126,7 +126,7 @@ async function startContainerd(node: NodeName, init: number): Promise<void> {
   await mkdir(networks, { recursive: true });
   await writeFile(join(networks, '10-pods.conflist'), JSON.stringify(podNetworkConfig(node), null, 1));
   await writeFile(config, containerdConfig());
-  await writeRegistryConfig();
+  await allowPlainHttp(registryAddress);
   await startDaemon(
     daemon(`${node}-containerd`),
     inNode(init, ['containerd', '-c', join(diskInNode, 'containerd.toml')]),
@@ -317,13 +317,13 @@ state = "/run/containerd"
 `;
 }
 
-/** Configures containerd for the cluster's registry, which uses HTTP without TLS. */
-async function writeRegistryConfig(): Promise<void> {
-  const directory = join(registryConfigDir, registryAddress);
+/** Configures all nodes for a registry that uses HTTP without TLS. containerd reads this file for each pull. */
+export async function allowPlainHttp(registry: string): Promise<void> {
+  const directory = join(registryConfigDir, registry);
   await mkdir(directory, { recursive: true });
   await writeFile(
     join(directory, 'hosts.toml'),
-    `server = "http://${registryAddress}"\n\n[host."http://${registryAddress}"]\n  capabilities = ["pull", "resolve"]\n`,
+    `server = "http://${registry}"\n\n[host."http://${registry}"]\n  capabilities = ["pull", "resolve"]\n`,
   );
 }
 
