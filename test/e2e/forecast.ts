@@ -5,7 +5,7 @@ import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { run } from '../../scripts/lib/command.ts';
 import type { TestNamespace } from './namespace.ts';
 
-const pluginEntry = join(import.meta.dirname, '../../kubectl/main.ts');
+export const pluginEntry = join(import.meta.dirname, '../../kubectl/main.ts');
 
 /** Throws CommandFailed with exit code 2 if the edit would be rejected. */
 export const forecast = async ({ cluster, namespace }: TestNamespace, edited: KubeObject): Promise<ClusterForecast> => {

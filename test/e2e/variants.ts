@@ -6,7 +6,7 @@ import { test } from 'node:test';
 
 export const VARIANTS = 'ETCD_OPERATOR_VARIANTS';
 
-const withVariants = process.env[VARIANTS] === 'true';
+export const withVariants = process.env[VARIANTS] === 'true';
 
 /** Like `test`, for a variant. */
 export const variant = (withVariants ? test : () => undefined) as typeof test;

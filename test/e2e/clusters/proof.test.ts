@@ -18,24 +18,13 @@ import { conditionOf, podOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { reachable } from '../identity.ts';
 import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { waitForProof } from '../snapshots.ts';
 
 const { cluster } = await connected();
 const example = join(import.meta.dirname, '../../../examples/backup.yaml');
 const NAME = 'backed-up';
 /** Kubernetes, the store and etcd may need this long on a busy machine. */
 const SLOW_WAIT = { deadlineMs: 300_000 };
-
-const waitForProof = (ns: TestNamespace, name: string, request: string) =>
-  eventually(
-    `restore test "${request}" of ${name} has finished`,
-    async () => {
-      const { status } = (await ns.get(allKinds.etcdsnapshots, name)) ?? notYet('snapshot not found');
-      const proven = status?.conditions?.find(({ type }) => type === 'Proven');
-      if (status?.proof?.request !== request) notYet(`${proven?.reason}: ${proven?.message}`);
-      return status?.proof ?? notYet('no restore test is reported');
-    },
-    SLOW_WAIT,
-  );
 
 /** Waits for the BackupHealthy condition on the EtcdCluster, which is where users read it. */
 const waitForBackupHealth = (ns: TestNamespace, status: string, reason: string): Promise<string> =>

@@ -10,8 +10,7 @@ import { basename, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { API_VERSION, incarnationName } from '../../../api/names.ts';
+import { incarnationName } from '../../../api/names.ts';
 import { EtcdError } from '../../../runtime/ports/etcd.ts';
 import { ensureBucket } from '../bucket.ts';
 import {
@@ -28,7 +27,7 @@ import {
 } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { reachable } from '../identity.ts';
-import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import {
   authSpec,
   certificatesOf,
@@ -38,55 +37,12 @@ import {
   rootSecret,
   securedCluster,
 } from '../secured-cluster.ts';
+import { restoreOf, takeSnapshot, waitForRestore } from '../snapshots.ts';
 
 const { cluster } = await connected();
 const EXAMPLE = join(import.meta.dirname, '../../../examples/restore-in-place.yaml');
 const SLOW_WAIT = { deadlineMs: 300_000 };
 const [OLD_PASSWORD, NEW_PASSWORD] = ['the old password', 'the new password'];
-
-const restoreOf = (name: string, clusterID: string, source: EtcdRestore['spec']['source']): EtcdRestore => ({
-  apiVersion: API_VERSION,
-  kind: 'EtcdRestore',
-  metadata: { name },
-  spec: { clusterRef: { name: 'demo' }, source, clusterID, acceptDataLoss: true },
-});
-
-const statusOf = async (ns: TestNamespace, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
-  ((await ns.get(allKinds.etcdrestores, name)) ?? notYet(`EtcdRestore ${name} not found`)).status ?? {};
-
-const waitForPhase = (
-  ns: TestNamespace,
-  name: string,
-  phase: string,
-  reason?: string,
-): Promise<NonNullable<EtcdRestore['status']>> =>
-  eventually(
-    `EtcdRestore ${name} is ${phase} ${reason ?? ''}`,
-    async () => {
-      const status = await statusOf(ns, name);
-      const right = status.phase === phase && (reason === undefined || status.conditions?.[0]?.reason === reason);
-      return right ? status : notYet(`${status.phase}: ${JSON.stringify(status.conditions)}`);
-    },
-    SLOW_WAIT,
-  );
-
-const takeSnapshot = async (ns: TestNamespace, name: string, destination: EtcdSnapshot['spec']['destination']) => {
-  const snapshot: EtcdSnapshot = {
-    apiVersion: API_VERSION,
-    kind: 'EtcdSnapshot',
-    metadata: { name },
-    spec: { clusterRef: { name: 'demo' }, destination },
-  };
-  await ns.apply(snapshot);
-  return eventually<EtcdSnapshotStatus>(
-    `snapshot ${name} is complete`,
-    async () => {
-      const { status } = (await ns.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
-      return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
-    },
-    SLOW_WAIT,
-  );
-};
 
 /** Adds a finalizer that blocks the Pod's deletion, and returns a function that removes it. */
 const hold = async (ns: TestNamespace, pod: string): Promise<() => Promise<unknown>> => {
@@ -155,7 +111,7 @@ describe('an EtcdRestore', { skip }, () => {
       await objects.put(`${altered}.manifest.json`, one(manifest), { owner: 'e2e' });
       objects.close();
       await ns.apply(restoreOf('altered', clusterID, { s3: { ...bucket.location, key: altered }, encryption }));
-      const refused = await waitForPhase(ns, 'altered', 'Failed');
+      const refused = await waitForRestore(ns, 'altered', 'Failed');
       const [failure] = refused.conditions ?? [];
       t.diagnostic(`altered: ${failure?.reason}: ${failure?.message}`);
       assert.equal(failure?.reason, 'SnapshotDamaged');
@@ -163,7 +119,7 @@ describe('an EtcdRestore', { skip }, () => {
       // The encryption key is missing. The controller reports this and continues once the key is back.
       await ns.kubectl(['delete', 'secret', 'keys']);
       await ns.apply(restoreOf('undone', clusterID, { snapshotRef: { name: 'after-the-upgrade' } }));
-      const waiting = await waitForPhase(ns, 'undone', 'Verifying', 'SnapshotKeyUnusable');
+      const waiting = await waitForRestore(ns, 'undone', 'Verifying', 'SnapshotKeyUnusable');
       t.diagnostic(`undone: ${waiting.conditions?.[0]?.message}`);
       assert.deepEqual(
         (await demo.assertSingleCluster(NEW_PASSWORD, 3)).members,
@@ -178,12 +134,12 @@ describe('an EtcdRestore', { skip }, () => {
       await ns.kubectl(['delete', 'pod', `${restored}-seed`, '--wait=false', '--ignore-not-found']);
       // The restored volume is lost while clients are cut off and the members are stopping, so the cluster rolls back
       // to its old data.
-      const switching = await waitForPhase(ns, 'undone', 'Switching');
+      const switching = await waitForRestore(ns, 'undone', 'Switching');
       assert.equal(switching.verified?.revision, after.revision);
       assert.ok(switching.verified?.hash !== undefined, "etcd's own hash was compared with the manifest's");
       await ns.kubectl(['delete', 'pvc', restored, '--wait=false']);
       await release();
-      const undone = await waitForPhase(ns, 'undone', 'Failed', 'VolumeLost');
+      const undone = await waitForRestore(ns, 'undone', 'Failed', 'VolumeLost');
       t.diagnostic(`undone: ${undone.conditions?.[0]?.message}`);
       await ready(ns, 'demo', SLOW_WAIT);
       const own = await demo.assertSingleCluster(NEW_PASSWORD, 3);
@@ -202,7 +158,7 @@ describe('an EtcdRestore', { skip }, () => {
       const example = parse(await readFile(EXAMPLE, 'utf8')) as EtcdRestore;
       const request: EtcdRestore = { ...example, spec: { ...example.spec, clusterID } };
       await ns.apply(request);
-      const complete = await waitForPhase(ns, 'back', 'Complete');
+      const complete = await waitForRestore(ns, 'back', 'Complete');
       t.diagnostic(`complete ${Math.round(performance.now() - started)} ms after it was applied`);
       const outage = Date.parse(complete.servedAt ?? '') - Date.parse(complete.stoppedAt ?? '');
       t.diagnostic(
@@ -257,7 +213,7 @@ describe('an EtcdRestore', { skip }, () => {
       );
       // A GitOps tool would reapply the EtcdRestore. It confirms the previous cluster ID, so the controller refuses it.
       await ns.apply(restoreOf('back', clusterID, { snapshotRef: { name: 'before-the-upgrade' } }));
-      const again = await waitForPhase(ns, 'back', 'Failed');
+      const again = await waitForRestore(ns, 'back', 'Failed');
       assert.equal(again.conditions?.[0]?.reason, 'RestoreRefused');
       assert.equal((await getQuorum(ns, 'demo')).status?.clusterID, now.clusterID);
     }),
