@@ -317,6 +317,19 @@ describe('kubectl etcd plan', () => {
   );
 
   it(
+    'checks a Pod without user IDs where the platform assigned those of the members',
+    withCluster({}, async (harness) => {
+      const securityContext = { runAsNonRoot: true, fsGroup: 1_000_680_000 };
+      for (const pod of harness.pods) {
+        harness.store.put(resources.pods, { ...pod, spec: { ...pod.spec, securityContext } } as never);
+      }
+      rejectPods(harness, ({ spec }) => (spec?.securityContext?.runAsUser === undefined ? undefined : 'not in range'));
+      const { code, output } = await runPlan(harness, 'resources.limits.memory=1Gi');
+      assert.equal(code, 0, output);
+    }),
+  );
+
+  it(
     'reports that it cannot check admission for a user who is not allowed to create Pods',
     withCluster({}, async (harness) => {
       rejectPods(harness, () => 'User "tenant" cannot create resource "pods" in API group ""');

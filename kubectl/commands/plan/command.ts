@@ -3,6 +3,7 @@
  * operator's planner then runs against an in-memory copy of the cluster.
  */
 
+import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
@@ -10,6 +11,7 @@ import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compare } from '../../../api/quantity.ts';
+import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
@@ -165,6 +167,16 @@ const planNewCluster = async (
   };
 };
 
+/** An existing Pod shows whether the operator leaves the user IDs to the platform, which would reject the default ones. */
+const withIDsOf =
+  (existing: PodSpec | undefined) =>
+  (successors: Successors): Successors => ({
+    ...successors,
+    pods: successors.pods.map((pod) =>
+      pod.spec === undefined || existing === undefined ? pod : { ...pod, spec: withoutDefaultIDs(pod.spec, existing) },
+    ),
+  });
+
 /** Runs the operator's preflight checks, and truncates the steps at the first member whose new Pod could not start. */
 const withPreflight = async (
   simulated: Simulated,
@@ -220,7 +232,8 @@ const planEdit = async (
   };
   try {
     const { successors, ...simulated } = simulate(live, installed, current, desired, hashes);
-    const simulation = await withExpansionCheck(await withPreflight(simulated, successors, reader), volumes, reader);
+    const checked = await withPreflight(simulated, successors.map(withIDsOf(live.pods?.[0]?.spec)), reader);
+    const simulation = await withExpansionCheck(checked, volumes, reader);
     const outcome = outcomeOf(simulation);
     const reverts = outcome !== 'Refused' && lowersSize(current.spec, desired.spec);
     const removesMember = simulation.steps.some((step) => step.do === 'RemoveMember');
