@@ -75,6 +75,9 @@ const machineFaults = ['test/e2e/faults/{control-plane,node-loss,restore-kills}.
 /** These tests inject faults that do not affect each other, so they run concurrently. */
 const isolatedFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
 
+/** This test taints all nodes and reconfigures the operator, so it runs alone. */
+const restrictedTests = 'test/e2e/restricted/*.test.ts';
+
 const testsIn = (directory: string): string => `${directory}/**/*.{test,variant}.ts`;
 
 /** All parts in the order in which they run, fastest feedback first. */
@@ -124,10 +127,13 @@ export const parts: readonly Part[] = [
     requires: 'operator',
     groups: [
       {
-        files: [{ include: [...contractsOnCluster, testsIn('test/e2e')], exclude: ['test/e2e/faults/**'] }],
+        files: [
+          { include: [...contractsOnCluster, testsIn('test/e2e')], exclude: ['test/e2e/faults/**', restrictedTests] },
+        ],
         concurrency: 3,
         keepsClusterIntact: true,
       },
+      { files: [{ include: [restrictedTests] }], concurrency: 1 },
     ],
   },
   {
