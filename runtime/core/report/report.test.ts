@@ -15,10 +15,12 @@ import {
 } from '../../../test/scenarios/simulate.ts';
 import { unknown } from '../cluster/fact.ts';
 import type { Observed } from '../cluster/observed.ts';
+import { endOperation } from '../members/end-operation.ts';
 import { plan } from '../plan.ts';
 import { memberReport } from './member-report.ts';
 import { quorumStatus } from './report.ts';
 import type { Cause } from './status-input.ts';
+import { eventForStep } from './step-events.ts';
 
 const reportOf = (notation: string): ReturnType<typeof memberReport> => {
   const { clusterState } = plan(parseObserved(notation));
@@ -524,4 +526,11 @@ describe('the status write budget', () => {
     }
     assert.deepEqual(w.writes, before);
   });
+});
+
+it('gives the Event of an abandoned change its own reason', () => {
+  const reasons = (['abandoned', 'joined'] as const).map(
+    (outcome) => eventForStep(endOperation('AddMember', 'demo-3', outcome))?.reason,
+  );
+  assert.deepEqual(reasons, ['ChangeAbandoned', 'Settled']);
 });
