@@ -60,6 +60,8 @@ const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<Statu
   const { operation, bootstrap, phase } = s.quorum?.status ?? {};
   // The controller has created nothing for this cluster yet, although another operator may be serving its data.
   if ('reason' in step && EXTERNAL_DATA_REASONS.has(step.reason)) return 'Pending';
+  // These steps write the status before the cluster ID or the reattached volumes have been observed.
+  if (step.do === 'BeginReturn' || step.do === 'TakeBack') return 'Resuming';
   if (s.clusterID === undefined) {
     if (step.do === 'AskHuman') return 'Failed';
     if (bootstrap !== undefined || (about === 'RestoreAtStart' && operation !== undefined)) return 'Bootstrapping';
