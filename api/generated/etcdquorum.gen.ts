@@ -972,7 +972,7 @@ export interface EtcdQuorumRecoveredLost {
    */
   message: string;
   /**
-   * First lost revision.
+   * First lost revision. Unset if the snapshot is not known to be from this cluster.
    */
   fromRevision?: string;
   /**
@@ -1018,7 +1018,7 @@ export interface EtcdQuorumRecovered {
    */
   clusterID: string;
   /**
-   * Last revision of the survivor or snapshot.
+   * Last revision of the survivor or snapshot, or 0 if unknown.
    */
   revisionBefore: string;
   /**
@@ -1091,6 +1091,10 @@ export interface EtcdQuorumOperationRecovery {
    * When the stored snapshot was taken.
    */
   takenAt?: string;
+  /**
+   * ID of the cluster that the stored snapshot was taken from, if its manifest records one.
+   */
+  sourceClusterID?: string;
   /**
    * Incarnation of the lost cluster whose slot the new member takes.
    */

@@ -486,7 +486,7 @@ spec:
                       uri: {type: string, description: URI of the snapshot that the cluster was recovered from.}
                       lostClusterID: {type: string, description: ID of the lost cluster.}
                       clusterID: {type: string, description: ID of the cluster that replaced it.}
-                      revisionBefore: {type: string, description: Last revision of the survivor or snapshot.}
+                      revisionBefore: {type: string, description: 'Last revision of the survivor or snapshot, or 0 if unknown.'}
                       revisionAfter: {type: string, description: Revision at which the new cluster started. etcd reports older revisions to watchers as compacted.}
                       snapshot: {type: string, description: SHA-256 of the snapshot saved from the survivor or fetched from the store.}
                       lost:
@@ -495,7 +495,7 @@ spec:
                         required: [message]
                         properties:
                           message: {type: string, description: One-sentence summary of the loss.}
-                          fromRevision: {type: string, description: First lost revision.}
+                          fromRevision: {type: string, description: First lost revision. Unset if the snapshot is not known to be from this cluster.}
                           toRevision: {type: string, description: 'Last revision known to be lost, if any. Later ones may also be lost.'}
                           since: {type: string, format: date-time, description: When the snapshot was taken. Later writes are lost.}
                           until: {type: string, format: date-time, description: When the quorum loss was detected.}
@@ -537,6 +537,7 @@ spec:
                         location: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Location of the snapshot (s3 or pvc). Unset when recovering from a survivor.}
                         etcdSnapshot: {type: string, description: Name of the EtcdSnapshot.}
                         takenAt: {type: string, format: date-time, description: When the stored snapshot was taken.}
+                        sourceClusterID: {type: string, description: 'ID of the cluster that the stored snapshot was taken from, if its manifest records one.'}
                         replaces: {type: string, description: Incarnation of the lost cluster whose slot the new member takes.}
                         lastRevision: {type: string, description: Last revision that the lost cluster is known to have reached.}
                         fencedSince: {type: string, format: date-time, description: When termination of the lost cluster's first Pod was requested.}

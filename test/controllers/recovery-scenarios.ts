@@ -106,6 +106,32 @@ const recoversFromSnapshot = (where: string, spec: Record<string, unknown>): Sce
   },
 });
 
+const recoversFromFile = (origin: 'this cluster' | 'another cluster' | 'an unknown cluster'): Scenario => ({
+  name: `compares revisions after a recovery from a file of ${origin} only if they are related`,
+  run: async (harness) => {
+    harness.apply({ replicas: 1 });
+    await harness.settled();
+    await storeSnapshot(harness);
+    loseEverything(harness);
+    await harness.until((one) => available(one).includes('newest snapshot'), 'the loss is reported');
+    const clusterID = harness.quorum?.status?.clusterID ?? '';
+    const ids = { 'this cluster': clusterID, 'another cluster': 'c9', 'an unknown cluster': undefined };
+    harness.kubelet.reportSourceCluster(ids[origin]);
+    const source = { pvc: { claimName: 'backups', subPath: 'etcd/nightly.db' } };
+    harness.edit({ recovery: { source, clusterID, acceptDataLoss: true } });
+    await harness.until(isRecovered(clusterID), 'the cluster has a new ID');
+    await harness.settled();
+  },
+  verify: async ({ quorum, etcdCluster, events }) => {
+    const isOwn = origin === 'this cluster';
+    const expected = isOwn ? /it has the last known revision/ : /the amount is unknown, because the snapshot is not/;
+    assert.match(String(etcdCluster?.status?.lastRecovery), expected);
+    assert.ok(events.some(({ message }) => expected.test(message)));
+    assert.equal(quorum?.status?.recovered?.[0]?.lost?.fromRevision !== undefined, isOwn);
+  },
+  skipCrashes: true,
+});
+
 /** Takes a snapshot of a cluster with authentication enabled, and then rotates the root password. */
 const changePasswordAfterSnapshot = async (harness: Harness): Promise<void> => {
   putCertificates(harness);
@@ -126,6 +152,7 @@ const confirmRecovery = (harness: Harness): void => {
 };
 
 export const recoveryScenarios: readonly Scenario[] = [
+  ...(['this cluster', 'another cluster', 'an unknown cluster'] as const).map(recoversFromFile),
   {
     name: "recovers from a snapshot on a volume that a user gave this cluster's label",
     run: async (harness) => {

@@ -82,6 +82,8 @@ export type FakeKubelet = {
   failFetch(uri: string, args: string): void;
   /** From now on, seed Pods report this size for every snapshot. */
   reportSnapshotBytes(bytes: number): void;
+  /** Sets the cluster ID that seed Pods find in the snapshot's manifest. By default they report none. */
+  reportSourceCluster(id: string | undefined): void;
   nodeOf(pod: string): string;
   clientURL(pod: string): string;
   /** The PEM certificate that the member presents at this address. */
@@ -142,6 +144,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const records = new Map<string, PodRecord>();
   const fetchErrors = new Map<string, string>();
   let snapshotBytes = 1;
+  let sourceClusterID: string | undefined;
   const starts: { pod: string; state: string; ran: boolean }[] = [];
   const failures: (readonly [RegExp, StartFailure])[] = [];
   let placed = 0;
@@ -441,6 +444,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
           revision: String(revision),
           sha256: '0'.repeat(64),
           snapshotBytes,
+          clusterID: sourceClusterID,
           ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
         })
       : 'no database of etcd';
@@ -633,6 +637,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     },
     reportSnapshotBytes: (bytes) => {
       snapshotBytes = bytes;
+    },
+    reportSourceCluster: (id) => {
+      sourceClusterID = id;
     },
     injectSidecar: (name) => {
       sidecar = name;

@@ -1,6 +1,7 @@
 /** Executes the steps of a recovery from quorum loss. */
 import { randomUUID } from 'node:crypto';
 import { incarnationName } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { replacedIncarnation } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
@@ -50,7 +51,7 @@ export const advanceRecovery = async (stepCtx: StepContext, step: StepOf<'Advanc
   const remaining = step.to === 'fencing' ? [] : await listOtherPods(stepCtx, own);
   if (remaining.length > 0)
     return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
-  const { revision, snapshot, takenAt } = step;
+  const { revision, snapshot, takenAt, sourceClusterID } = step;
   await patchQuorumStatus(stepCtx, {
     operation: {
       ...operation,
@@ -60,6 +61,7 @@ export const advanceRecovery = async (stepCtx: StepContext, step: StepOf<'Advanc
         ...(revision === undefined ? {} : { revision: String(revision) }),
         ...(snapshot === undefined || operation.recovery.snapshot !== undefined ? {} : { snapshot }),
         ...(takenAt === undefined || operation.recovery.takenAt !== undefined ? {} : { takenAt }),
+        ...omitUndefined({ sourceClusterID }),
         ...(step.to === 'fencing' ? { fencedSince: new Date(stepCtx.observed.now).toISOString() } : {}),
       },
     },

@@ -345,6 +345,7 @@ export type Step =
       readonly revision?: bigint;
       readonly snapshot?: string;
       readonly takenAt?: string;
+      readonly sourceClusterID?: string;
     }
   /**
    * Writes the volume and Pod names to the EtcdMember, then creates the new volume and the seed Pod that fills it. The
@@ -363,6 +364,8 @@ export type Step =
   /** One status write: the new cluster ID, the source of its data, and the end of the operation. */
   | {
       readonly do: 'CompleteRecovery';
+      /** Set if the snapshot is not known to be from this cluster, so that its revision says nothing about the loss. */
+      readonly unrelated?: true;
       /** What the user must do about clients. */
       readonly advice?: string;
       readonly clusterID: string;

@@ -20,9 +20,14 @@ export type DataLoss = {
   /** When the snapshot was taken. Undefined for a survivor. */
   readonly takenAt?: string | undefined;
   readonly last: LastKnownRevision | undefined;
+  /** Set if the snapshot is not known to be from this cluster, so that `revision` cannot be compared with `last`. */
+  readonly unrelated?: true | undefined;
 };
 
-export const describeDataLoss = ({ revision, takenAt, last }: DataLoss): string => {
+export const describeDataLoss = ({ revision, takenAt, last, unrelated }: DataLoss): string => {
+  if (unrelated) {
+    return 'everything that is not in the snapshot is lost; the amount is unknown, because the snapshot is not known to be from this cluster';
+  }
   const since = takenAt === undefined ? '' : `, written since ${takenAt},`;
   if (last === undefined) return `everything after revision ${revision}${since} is lost; the amount is unknown`;
   return last.revision > revision
@@ -39,12 +44,18 @@ const lossRecord = (
   from: Recovered,
   { at, until, ...of }: DataLoss & { readonly at: string; readonly until: string | undefined },
   advice: string | undefined,
-): NonNullable<EtcdQuorumRecovered['lost']> => ({
-  message: `${at}: recovered from ${describeSource(from)} at revision ${of.revision}; ${describeDataLoss(of)}${adviceClause(advice)}`,
-  fromRevision: String(of.revision + 1n),
-  ...(of.last === undefined || of.last.revision <= of.revision ? {} : { toRevision: String(of.last.revision) }),
-  ...omitUndefined({ since: of.takenAt, until }),
-});
+): NonNullable<EtcdQuorumRecovered['lost']> => {
+  // Without a manifest, the revision is recorded as 0.
+  const atRevision = of.revision === 0n ? '' : ` at revision ${of.revision}`;
+  const message = `${at}: recovered from ${describeSource(from)}${atRevision}; ${describeDataLoss(of)}${adviceClause(advice)}`;
+  if (of.unrelated) return { message, ...omitUndefined({ until }) };
+  return {
+    message,
+    fromRevision: String(of.revision + 1n),
+    ...(of.last === undefined || of.last.revision <= of.revision ? {} : { toRevision: String(of.last.revision) }),
+    ...omitUndefined({ since: of.takenAt, until }),
+  };
+};
 
 export const buildRecoveryOperation = (step: StepOf<'BeginRecovery'>): EtcdQuorumOperationRecovery => {
   const { source, clusterID, revision, stored, replaces, lastRevision } = step;
@@ -92,6 +103,10 @@ export const recoveryRecord = (
     revisionBefore: revision,
     revisionAfter: String(step.revision),
     ...omitUndefined({ snapshot }),
-    lost: lossRecord(from, { at, until: lostAt, revision: BigInt(revision), takenAt, last }, step.advice),
+    lost: lossRecord(
+      from,
+      { at, until: lostAt, revision: BigInt(revision), takenAt, last, unrelated: step.unrelated },
+      step.advice,
+    ),
   };
 };

@@ -31,7 +31,7 @@ import type { StoreLocation } from '../store/location.ts';
 import { readLocation } from '../store/stores.ts';
 import { isSameConfirmation } from './confirmation.ts';
 import { describeDataLoss } from './recovery-record.ts';
-import { eligibleSurvivors } from './survivors.ts';
+import { eligibleSurvivors, isOwnSnapshot } from './survivors.ts';
 
 type Recovery = {
   readonly slot: Slot;
@@ -45,6 +45,7 @@ type Recovery = {
   readonly lastRevision: bigint | undefined;
   readonly fencedSince: number | undefined;
   readonly takenAt: string | undefined;
+  readonly sourceClusterID: string | undefined;
   /** The snapshot. Undefined if the cluster is recovered from a survivor. */
   readonly stored:
     | { readonly location: StoreLocation; readonly name: string | undefined; readonly sha256: string | undefined }
@@ -76,6 +77,7 @@ const readRecovery = (s: ClusterState, operation: EtcdQuorumOperation): Recovery
     lastRevision: lastRevision === undefined ? undefined : BigInt(lastRevision),
     fencedSince: fencedSince === undefined ? undefined : Date.parse(fencedSince),
     takenAt,
+    sourceClusterID: operation.recovery.sourceClusterID,
     stored:
       parsed === undefined
         ? undefined
@@ -234,7 +236,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     stored === undefined ? restartOnceFenced(recovery) : restartOnNodeLoss(s, recovery),
   );
   if ('do' in next) return next;
-  const { revision, sha256: snapshot, takenAt } = next;
+  const { revision, sha256: snapshot, takenAt, sourceClusterID } = next;
   const rejection = stored === undefined ? undefined : rejectIfSurvivorIsNewer(s, recovery, revision);
   if (rejection !== undefined) return rejection;
   return {
@@ -242,9 +244,13 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     to: stored === undefined ? 'starting' : 'fencing',
     revision,
     snapshot,
-    ...(takenAt === undefined || stored === undefined ? {} : { takenAt }),
+    ...(stored === undefined ? {} : omitUndefined({ takenAt, sourceClusterID })),
   };
 };
+
+/** An EtcdSnapshot was checked when the recovery began. A file given by location can be from any cluster. */
+const isUnrelated = (s: ClusterState, { stored, sourceClusterID, revision }: Recovery): boolean =>
+  stored !== undefined && stored.name === undefined && !isOwnSnapshot(s, { clusterID: sourceClusterID, revision });
 
 const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, clusterID, revision } = recovery;
@@ -280,13 +286,14 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
     };
   }
   const last = recovery.lastRevision === undefined ? undefined : { revision: recovery.lastRevision };
-  const lostData = describeDataLoss({ revision, takenAt: recovery.takenAt, last });
+  const unrelated = isUnrelated(s, recovery) || undefined;
+  const lostData = describeDataLoss({ revision, takenAt: recovery.takenAt, last, unrelated });
   return {
     do: 'CompleteRecovery',
     clusterID: next.clusterId,
     revision: next.revision,
     lost: lostData,
-    ...omitUndefined({ advice: passwordClientsAdvice(s.quorum) }),
+    ...omitUndefined({ unrelated, advice: passwordClientsAdvice(s.quorum) }),
   };
 };
 

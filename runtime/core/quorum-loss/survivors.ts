@@ -50,23 +50,28 @@ export const eligibleSurvivors = (s: ClusterState): readonly Survivor[] =>
   findSurvivors(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
 
 /**
- * This cluster's stored snapshots, highest revision first. Snapshots from before an earlier recovery are included,
- * because a recovery only increases revisions. After an in-place restore, snapshots of the source cluster are included
- * up to the restored revision, because the user has accepted losing everything after it.
+ * Whether a snapshot holds an earlier state of this cluster's data, so that their revisions can be compared. That
+ * includes snapshots from before an earlier recovery, because a recovery only increases revisions. After an in-place
+ * restore, it includes snapshots of the source cluster up to the restored revision, because the user has accepted losing
+ * everything after it.
  */
-export const findSnapshots = (s: ClusterState): readonly KnownSnapshot[] => {
+export const isOwnSnapshot = (
+  s: ClusterState,
+  { clusterID, revision }: Pick<KnownSnapshot, 'clusterID' | 'revision'>,
+): boolean => {
   const { recovered = [], pastRestores = [] } = s.quorum?.status ?? {};
   const ownIDs = [s.clusterID, ...recovered.map(({ lostClusterID }) => lostClusterID)];
   const restored = pastRestores.flatMap(({ outcome, verified }) => (outcome === 'Complete' ? (verified ?? []) : []));
-  return (s.observed.snapshots ?? [])
-    .filter(
-      ({ clusterID, revision }) =>
-        clusterID !== undefined &&
-        (ownIDs.includes(clusterID) ||
-          restored.some((data) => data.clusterID === clusterID && revision <= BigInt(data.revision))),
-    )
-    .toSorted(byRevision);
+  return (
+    clusterID !== undefined &&
+    (ownIDs.includes(clusterID) ||
+      restored.some((data) => data.clusterID === clusterID && revision <= BigInt(data.revision)))
+  );
 };
+
+/** This cluster's stored snapshots, highest revision first. */
+export const findSnapshots = (s: ClusterState): readonly KnownSnapshot[] =>
+  (s.observed.snapshots ?? []).filter((snapshot) => isOwnSnapshot(s, snapshot)).toSorted(byRevision);
 
 export type LastKnownRevision = {
   readonly revision: bigint;

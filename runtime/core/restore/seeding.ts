@@ -362,6 +362,8 @@ export type SeedReport = {
   readonly snapshotBytes: number;
   /** When a stored snapshot was taken, in RFC 3339 format. */
   readonly takenAt?: string;
+  /** The cluster that a stored snapshot was taken from, according to its manifest. */
+  readonly sourceClusterID?: string;
   /** What etcd found in the data, if it was opened. */
   readonly opened?:
     | {
@@ -402,7 +404,7 @@ export const parseSeedReport = (message: string): SeedReport | undefined => {
         sha256,
         snapshotBytes,
         ...(typeof takenAt === 'string' ? { takenAt } : {}),
-        ...omitUndefined({ opened }),
+        ...omitUndefined({ sourceClusterID: textOf(clusterID), opened }),
       }
     : undefined;
 };
