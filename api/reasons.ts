@@ -130,6 +130,8 @@ export const REASONS = {
     'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
   PeersUnprotected:
     'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer.',
+  ServerCertificateIsRoot:
+    "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:
     'Other namespaces can obtain certificates that the members accept, or, with an external issuer, may be able to. Use a namespaced Issuer in the field named in the message.',
 

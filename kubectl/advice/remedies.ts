@@ -383,6 +383,7 @@ const GROUPS = [
     suggest: combine(checkCertManager, showSecretRefs),
     page: ROTATION,
   },
+  { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: TLS },
   { reasons: ['CertificateNotIssued', 'CertManagerNotInstalled'], suggest: checkCertManager, page: TLS },
   {
     reasons: [

@@ -150,6 +150,9 @@ const parseEntry = <T>(key: Key, text: string, maxKiB: number, parse: (text: str
   }
 };
 
+/** Go uses the last common name if the subject has several. */
+const commonNameOf = (leaf: X509Certificate): string | undefined => [leaf.toLegacyObject().subject?.CN].flat().at(-1);
+
 const observeLeaf = (
   leaf: X509Certificate,
   intermediates: readonly X509Certificate[],
@@ -173,7 +176,7 @@ const observeLeaf = (
     keyMatches: leaf.checkPrivateKey(key),
     trustedBy: anchor === undefined ? undefined : fingerprint(anchor),
     intermediates: intermediates.map(fingerprint).join(),
-    ...omitUndefined({ rejected }),
+    ...omitUndefined({ commonName: commonNameOf(leaf), rejected }),
   };
 };
 

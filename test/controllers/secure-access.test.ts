@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, inUseSecretName } from '../../api/names.ts';
-import { issue } from '../../functions/server/certificates.fixture.ts';
+import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { createCa, peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
 import { accepts, authOn, setRootPassword, untilStalled } from './auth-scenarios.ts';
@@ -242,6 +242,34 @@ scenario('a root password that ends with a newline is used as it is, with one wa
     warnings.map(({ kind, type }) => `${kind} ${type}`),
     ['EtcdCluster Warning'],
   );
+});
+
+describe("etcd's JSON gateway", () => {
+  const serverAs = (overrides: object) => serverIdentity(ca, clusterIdentity, { ...longValidity, ...overrides });
+  const remark = (harness: Harness): string => clusterCondition(harness, 'CertificatesValid')?.message ?? '';
+
+  scenario('exposes a cluster whose server certificate is for root, which stays Ready', async (harness) => {
+    setRootPassword(harness, 'first');
+    await bootstrapped(harness, { replicas: 1, tls: fullTls, ...authOn });
+    assert.equal(state(harness, 'Exposed'), 'False NothingExposed');
+    putTlsSecret(harness, 'server', serverAs({ commonName: 'root' }));
+    await untilState(harness, 'Exposed', 'True ServerCertificateIsRoot');
+    assert.ok(isReady(harness));
+    assert.doesNotMatch(remark(harness), /gateway/);
+    putTlsSecret(harness, 'server', serverAs({ commonName: 'rooted' }));
+    await untilState(harness, 'Exposed', 'False NothingExposed');
+  });
+
+  scenario('is unusable, and exposes nothing, if the server certificate is not valid for clients', async (harness) => {
+    setRootPassword(harness, 'first');
+    putCertificates(harness);
+    putTlsSecret(harness, 'server', serverAs({ commonName: 'root', usages: [SERVER_AUTH] }));
+    harness.apply({ replicas: 1, tls: fullTls, ...authOn });
+    await harness.settled();
+    assert.equal(state(harness, 'CertificatesValid'), 'True CertificatesValid');
+    assert.match(remark(harness), /JSON gateway .* lacks the extended key usage clientAuth/);
+    assert.equal(state(harness, 'Exposed'), 'False NothingExposed');
+  });
 });
 
 describe('a root password of more than 72 bytes', () => {

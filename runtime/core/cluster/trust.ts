@@ -33,6 +33,8 @@ export type ObservedLeaf = {
   /** SHA-256 of the certificate, lower-case hex. */
   readonly fingerprint: string;
   readonly subject: string;
+  /** The user name that etcd takes from the certificate. */
+  readonly commonName?: string | undefined;
   readonly issuer: string;
   readonly notBefore: Instant;
   /** When the chain expires: the earliest expiry of the leaf and its issuers. */

@@ -4,10 +4,19 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { currentCaRotation, describeCaRotation, findCertificateBlocker } from '../certificates/ca-change.ts';
+import { gatewayCertificate } from '../certificates/json-gateway.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { expiryWarning, firstCertificateProblem, firstToExpire, trustBundle, trustedCAs } from '../cluster/trust.ts';
+
+/** Not a warning, because separate CAs are a sound choice for the many clusters that have only gRPC clients. */
+const gatewayRemark = (s: ClusterState): string => {
+  const rejected = gatewayCertificate(s)?.rejected;
+  return rejected === undefined
+    ? ''
+    : `; only gRPC clients can connect, because etcd's JSON gateway uses the server certificate, which ${rejected}`;
+};
 
 /** The CertificatesValid condition, or undefined for a cluster without TLS. */
 export const certificatesCondition = (s: ClusterState): ConditionValue | undefined => {
@@ -26,7 +35,7 @@ export const certificatesCondition = (s: ClusterState): ConditionValue | undefin
     ? {
         status: 'True',
         reason: 'CertificatesValid',
-        message: 'all certificates are valid for their intended use',
+        message: `all certificates are valid for their intended use${gatewayRemark(s)}`,
       }
     : { status: 'True', ...expiring };
 };

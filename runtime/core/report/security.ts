@@ -1,4 +1,5 @@
 /** Reports whether the members enforce the TLS and authentication settings in the spec. */
+import { gatewayCertificate } from '../certificates/json-gateway.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { knownOr } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
@@ -51,11 +52,22 @@ const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
   return gap === undefined ? undefined : { reason: 'TLSNotEnforced', message: `some members still ${gap}` };
 };
 
+/** Any user with the certificate's name has this effect, but root is the only one that is known to exist. */
+const gatewayGap = (s: ClusterState): Cause | undefined => {
+  const gateway = s.quorum?.spec.auth?.enabled === true ? gatewayCertificate(s) : undefined;
+  return gateway?.commonName === 'root' && gateway.rejected === undefined
+    ? {
+        reason: 'ServerCertificateIsRoot',
+        message: `the server certificate from Secret ${gateway.secretName} has the common name root, so etcd's JSON gateway can give requests without a login full access: reissue it without a common name`,
+      }
+    : undefined;
+};
+
 /** The SecurityEnforced condition, or undefined if the spec enables neither TLS nor authentication. */
 export const securityCondition = (s: ClusterState): ConditionValue | undefined => {
   const { tls, auth } = s.quorum?.spec ?? {};
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
-  const gap = tlsGap(s) ?? authNotEnforced(s);
+  const gap = tlsGap(s) ?? authNotEnforced(s) ?? gatewayGap(s);
   return gap === undefined
     ? {
         status: 'True',
