@@ -1819,8 +1819,8 @@ spec:
                               type: boolean
                               description: >-
                                 Gives the members' certificate a common name, for issuers that require one. It is
-                                *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to
-                                false.
+                                *.<cluster>.<namespace>.svc, or another name of the members, such as localhost, if that
+                                exceeds 64 characters or is the consumer's common name. Defaults to false.
                             privateKey:
                               type: object
                               description: Private key options. Each renewal generates a new key.
@@ -1950,8 +1950,8 @@ spec:
                               type: boolean
                               description: >-
                                 Gives the members' certificate a common name, for issuers that require one. It is
-                                *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to
-                                false.
+                                *.<cluster>.<namespace>.svc, or another name of the members, such as localhost, if that
+                                exceeds 64 characters or is the consumer's common name. Defaults to false.
                             privateKey:
                               type: object
                               description: Private key options. Each renewal generates a new key.

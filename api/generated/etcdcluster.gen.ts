@@ -817,7 +817,7 @@ export interface EtcdClusterTlsClientCertManager {
    */
   renewBefore?: string;
   /**
-   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to false.
+   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or another name of the members, such as localhost, if that exceeds 64 characters or is the consumer's common name. Defaults to false.
    */
   includeCommonName?: boolean;
   /**
@@ -902,7 +902,7 @@ export interface EtcdClusterTlsPeerCertManager {
    */
   renewBefore?: string;
   /**
-   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or localhost if that exceeds 64 characters. Defaults to false.
+   * Gives the members' certificate a common name, for issuers that require one. It is *.<cluster>.<namespace>.svc, or another name of the members, such as localhost, if that exceeds 64 characters or is the consumer's common name. Defaults to false.
    */
   includeCommonName?: boolean;
   /**

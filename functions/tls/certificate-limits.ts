@@ -26,6 +26,8 @@ const USAGES: readonly unknown[] = ['digital signature', 'key encipherment', 'se
 
 const asArray = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
+const looksLikeAddress = (name: string): boolean => /^[\d.]+$|:/.test(name);
+
 /** Why this Certificate is not allowed, or undefined if it is. */
 export const validateCertificate = (
   spec: { readonly [key: string]: unknown },
@@ -39,9 +41,13 @@ export const validateCertificate = (
     return `spec.usages is ${formatValue(spec.usages)}, but only ${USAGES.join(', ')} are allowed`;
   }
   if (!isSharedIssuer(asRecord(spec.issuerRef))) return undefined;
+  // Some clients accept a server's common name as its host name, and some issuers copy it to the alternative names.
+  const hostName = usages.includes('server auth') && typeof spec.commonName === 'string' ? [spec.commonName] : [];
   const foreign = [
-    ...asArray(spec.dnsNames).filter((name) => isForeignName(String(name), namespace)),
-    ...asArray(spec.ipAddresses).filter((address) => isForeignAddress(String(address))),
+    ...[...asArray(spec.dnsNames), ...hostName].filter((name) => isForeignName(String(name), namespace)),
+    ...[...asArray(spec.ipAddresses), ...hostName.filter(looksLikeAddress)].filter((address) =>
+      isForeignAddress(String(address)),
+    ),
     ...(spec.commonName === 'root' ? ['root'] : []),
   ];
   return foreign.length === 0

@@ -61,11 +61,13 @@ export const MAX_COMMON_NAME_LENGTH = 64;
 
 /**
  * A common name for the members' certificates. etcd's JSON gateway acts as the user of that name, so it must not be one
- * that anybody would give to a user. Vault also copies it to the alternative names, so it must not be a name of another
- * namespace.
+ * that anybody would give to a user, and never that of the applications. Some issuers copy it to the alternative names,
+ * so it is one that the server certificate has anyway.
  */
-export const memberCommonName = (location: ClusterLocation): string =>
-  memberWildcards(location).find((name) => name.length <= MAX_COMMON_NAME_LENGTH) ?? 'localhost';
+export const memberCommonName = (location: ClusterLocation, consumer?: string): string =>
+  [...memberWildcards(location), 'localhost'].find(
+    (name) => name.length <= MAX_COMMON_NAME_LENGTH && name !== consumer,
+  ) ?? '127.0.0.1';
 
 /**
  * cert-manager requires some name in a certificate without a common name. This one resolves to nothing, and is not the

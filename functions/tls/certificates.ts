@@ -63,11 +63,12 @@ const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSe
     });
   };
   const location = { cluster: cluster.name, namespace: cluster.namespace, domain };
+  const client = cluster.spec.tls?.client?.certManager;
+  const consumer = client?.consumer === undefined ? undefined : (client.consumer.commonName ?? cluster.name);
   // Members have no common name by default, because etcd with auth enabled treats it as a user name, and their
   // certificates are also valid for clients.
   const subject = ({ includeCommonName }: CertificateOptions): Pick<CertificateRequest, 'commonName'> =>
-    includeCommonName === true ? { commonName: memberCommonName(location) } : {};
-  const client = cluster.spec.tls?.client?.certManager;
+    includeCommonName === true ? { commonName: memberCommonName(location, consumer) } : {};
   if (client !== undefined) {
     add('server', {
       options: client,
@@ -91,9 +92,9 @@ const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSe
         });
       // This name authenticates the controller as root, so a wrong password in the Secret cannot lock it out.
       addClient('operator-client', 'root');
-      if (client.consumer?.commonName === '') {
+      if (consumer === '') {
         add('consumer', { options: client, issuer, usages: CLIENT, ...anonymousClientNames(location) });
-      } else if (client.consumer !== undefined) addClient('consumer', client.consumer.commonName ?? cluster.name);
+      } else if (consumer !== undefined) addClient('consumer', consumer);
     }
   }
   const peer = cluster.spec.tls?.peer?.certManager;

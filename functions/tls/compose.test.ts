@@ -329,6 +329,18 @@ describe('an external issuer', () => {
       /^an external issuer must not sign vault\.prod\.svc, root,/,
     );
   });
+
+  test("does not sign a server certificate with another namespace's host name as its common name", () => {
+    const problem = (name: string, commonName: string): string | undefined =>
+      validateCertificate({ ...certificate(response, name), dnsNames: [], commonName }, 'team-a');
+    for (const name of ['vault.prod.svc', '10.96.0.1']) {
+      assert.ok(problem('demo-server', name)?.includes(`must not sign ${name},`), name);
+      assert.equal(problem('demo-operator-client', name), undefined);
+    }
+    for (const name of ['*.demo.team-a.svc', 'localhost', '127.0.0.1']) {
+      assert.equal(problem('demo-server', name), undefined);
+    }
+  });
 });
 
 describe('common names', () => {
@@ -346,6 +358,17 @@ describe('common names', () => {
     }
     const long = { cluster: 'c'.repeat(40), namespace: 'n'.repeat(40), domain: 'cluster.local' };
     assert.equal(memberCommonName(long), 'localhost');
+    assert.equal(memberCommonName(long, 'localhost'), '127.0.0.1');
+  });
+
+  test("of the server never equal the consumer's, whose permissions the JSON gateway would give to anyone", () => {
+    const serverName = (consumer: object): string | undefined => {
+      const issuers = { serverIssuerRef: issuer, operatorClientIssuerRef: issuer };
+      const certManager = { ...issuers, includeCommonName: true, consumer };
+      return certificate(composed({ tls: { client: { certManager } } }), 'demo-server').commonName;
+    };
+    const usual = serverName({});
+    assert.equal(serverName({ commonName: usual }), `${usual}.cluster.local`);
   });
 
   test("can be omitted from the consumer's certificate, which then has a name that no member has", () => {
