@@ -238,13 +238,15 @@ const recoverTo = (size: number): Stage => ({
 });
 
 const deleteAndReturn: Stage = {
-  name: 'is deleted, and returns from its retained volumes',
+  name: 'is deleted, and returns from its retained volumes without a false alarm',
   async run(expected) {
     const identity = await assertData(expected);
     await ns.kubectl(['delete', 'etcdcluster', 'demo', '--wait=false']);
     await waitForCleanup(ns, 'demo', SLOW_WAIT);
-    await ns.apply(manifest(expected.size));
-    assert.deepEqual(await assertData(expected), identity);
+    await withoutAlarms(async () => {
+      await ns.apply(manifest(expected.size));
+      assert.deepEqual(await assertData(expected), identity);
+    });
   },
 };
 
