@@ -31,6 +31,11 @@ describe('the parser rejects, with the line and advice,', () => {
     assert.throws(() => parse('a: &b:c'), { message: /^f:1: invalid YAML\. Name an anchor/ });
   });
 
+  it('lines inside brackets or quotes that are not indented, although kubectl reads them', () => {
+    for (const text of ['a: [\n1,\n2\n]', 'a:\n  b: {\n  c: 3\n  }', 'a: "b\nc"', "a: 'b\nc'"])
+      assert.throws(() => parse(text), { message: /^f:\d: invalid YAML.* must be indented more than their key\.$/ });
+  });
+
   it('aliases that exceed the limits only as long strings, across documents or in depth', () => {
     const document = `a: &a ${'x'.repeat(100_000)}\nb: [${Array(100).fill('*a').join()}]\n`;
     assert.equal(parse(document).length, 1);

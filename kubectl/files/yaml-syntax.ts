@@ -20,12 +20,16 @@ export const errorAt = ({ file, start }: Excerpt, offset: number, problem: strin
 
 export const TEMPLATE = 'If it is a template, render it first, for example with helm template.';
 
+/** go-yaml accepts any indentation there, but the specification and the library do not. */
+const CONTINUATION = 'Lines inside brackets or quotes must be indented more than their key.';
+
 /** Replaces the library's messages, which may quote the file. */
 const SYNTAX_ADVICE: Partial<Record<ErrorCode, string>> = {
   BAD_DQ_ESCAPE: 'Double the backslash, or use single quotes.',
+  BAD_INDENT: `Check the indentation and brackets. ${CONTINUATION}`,
   BAD_SCALAR_START: 'Put the value in quotes.',
   BLOCK_AS_IMPLICIT_KEY: 'Indent the keys of a map equally, and quote a value that contains ": ".',
-  MISSING_CHAR: 'Check for a missing quote, bracket, comma, colon or space.',
+  MISSING_CHAR: `Check for a missing quote, bracket, comma, colon or space. ${CONTINUATION}`,
   MULTILINE_IMPLICIT_KEY: 'Write "key: value", with a space after the colon.',
   TAB_AS_INDENT: 'Indent with spaces instead of tabs.',
 };
@@ -53,29 +57,6 @@ export const rejectControlCharacters = (excerpt: Excerpt): void => {
     const advice = `Remove it, or write \\u${code} in double quotes.`;
     throw errorAt(excerpt, control.index, `invalid YAML: control character U+${code}. ${advice}`);
   }
-};
-
-type LexerState = 'parseFlowCollection' | 'parseQuotedScalar';
-type LexerInternals = Record<LexerState, () => Generator<string, unknown>> & { indentNext: number };
-
-/**
- * go-yaml accepts any indentation inside brackets and quotes. The library has no option for that, so this suspends its
- * private minimum in those two states.
- */
-const createLenientLexer = (): Lexer => {
-  const lexer = new Lexer();
-  const internals = lexer as unknown as LexerInternals;
-  for (const state of ['parseFlowCollection', 'parseQuotedScalar'] as const) {
-    const original = internals[state].bind(lexer);
-    internals[state] = function* () {
-      const { indentNext } = internals;
-      internals.indentNext = 0;
-      const next = yield* original();
-      internals.indentNext = indentNext;
-      return next;
-    };
-  }
-  return lexer;
 };
 
 /**
@@ -106,10 +87,10 @@ const createAmbiguityCheck = (): ((lexeme: string) => string | undefined) => {
 };
 
 /** Checks the depth while parsing, because the library needs seconds to reach its own limit. */
-function* tokenize(excerpt: Excerpt, text: string, lexer: Lexer): Generator<CST.Token> {
+function* tokenize(excerpt: Excerpt, text: string): Generator<CST.Token> {
   const parser = new Parser();
   const findAmbiguity = createAmbiguityCheck();
-  for (const lexeme of lexer.lex(text)) {
+  for (const lexeme of new Lexer().lex(text)) {
     const advice = findAmbiguity(lexeme);
     if (advice !== undefined) throw syntaxError(excerpt, text, parser.offset, advice);
     yield* parser.next(lexeme);
@@ -122,19 +103,13 @@ function* tokenize(excerpt: Excerpt, text: string, lexer: Lexer): Generator<CST.
 /** The root node of a document, with all scalars as strings. Expects line breaks to be `\n`. */
 export const compose = (excerpt: Excerpt): Node | null => {
   const text = excerpt.file.text.slice(excerpt.start, excerpt.end);
-  const composeWith = (lexer: Lexer) => {
-    const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
-    const [document, next] = composer.compose(tokenize(excerpt, text, lexer), true, text.length);
-    // Unlike the specification, go-yaml needs no space before a comment that follows a quote or a bracket.
-    const error = document?.errors.find(({ code, pos }) => code !== 'MISSING_CHAR' || text[pos[0]] !== '#');
-    return { document, next, error };
-  };
-  const strict = composeWith(new Lexer());
-  const { document, next, error } = strict.error === undefined ? strict : composeWith(createLenientLexer());
-  // The strict lexer reports an unclosed quote or bracket near its start, and the lenient one at the end of the text.
-  if (error !== undefined && strict.error !== undefined) {
-    const advice = SYNTAX_ADVICE[strict.error.code] ?? 'Check the indentation, quotes and brackets.';
-    throw syntaxError(excerpt, text, strict.error.pos[0], advice);
+  const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
+  const [document, next] = composer.compose(tokenize(excerpt, text), true, text.length);
+  // Unlike the specification, go-yaml needs no space before a comment that follows a quote or a bracket.
+  const error = document?.errors.find(({ code, pos }) => code !== 'MISSING_CHAR' || text[pos[0]] !== '#');
+  if (error !== undefined) {
+    const advice = SYNTAX_ADVICE[error.code] ?? 'Check the indentation, quotes and brackets.';
+    throw syntaxError(excerpt, text, error.pos[0], advice);
   }
   if (next !== undefined) {
     throw errorAt(excerpt, next.range[0], 'kubectl ignores what follows "...". Separate documents with "---".');
