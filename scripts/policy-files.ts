@@ -3,7 +3,7 @@ import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import { GROUP } from '../api/names.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
 import { type LoadedObject, parseObjects } from '../kubectl/files/parse.ts';
-import { displayName, FileError, listFiles, readTextFile } from '../kubectl/files/read.ts';
+import { decodeText, displayName, FileError, listFiles, readBytes } from '../kubectl/files/read.ts';
 import type { Mistake } from '../kubectl/files/spec-mistakes.ts';
 import { isRecord, withoutNulls } from '../kubectl/util/fields.ts';
 import type { Validator } from './policy-schema.ts';
@@ -112,17 +112,22 @@ const labelMistakes = (labels: unknown): Mistake[] =>
         }))
     : [{ path: ['metadata', 'labels'], message: 'metadata.labels must be a map; write "key: value" for each label' }];
 
-/** A directory may also hold other tools' files and templates, which need not be valid YAML. */
+/** Fits an export of 10,000 clusters, and any unrelated file that a Git host accepts. */
+const MAX_FILE_MIB = 128;
+
+/** A directory may also hold templates, encrypted files and other tools' data, which need not be valid YAML. */
 const readObjects = async (path: string, isRequired: boolean): Promise<LoadedObject[]> => {
-  const file = await readTextFile(path);
-  const { text } = file;
+  const bytes = await readBytes(path, MAX_FILE_MIB);
+  // Keeps ASCII words intact in any encoding, even in one that cannot be decoded.
+  const text = bytes.toString('latin1').replaceAll('\0', '');
+  const mustParse =
+    isRequired || text.includes(GROUP) || (/^kind: *["']?Namespace\b/m.test(text) && !text.includes('{{'));
   // Skipping unrelated files saves most of the time in a large repository. An escape or a tag could spell any name.
-  if (!isRequired && !/[Ee]tcd|ETCD|Namespace|[\\!]/.test(text)) return [];
+  if (!mustParse && !/[Ee]tcd|ETCD|Namespace|[\\!]/.test(text)) return [];
   try {
-    return parseObjects(file);
+    return parseObjects(decodeText(displayName(path), bytes));
   } catch (error) {
-    const hasOurKind = /kind["']?:\s*["']?(Etcd|Namespace\b)/.test(text) && !text.includes('{{');
-    if (isRequired || hasOurKind || text.includes(GROUP)) throw error;
+    if (mustParse) throw error;
     return [];
   }
 };

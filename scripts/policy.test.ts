@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
+import { MAX_FILE_BYTES } from '../kubectl/files/read.ts';
 import { readFiles } from './policy-files.ts';
 import type { Report } from './policy-report.ts';
 import { createValidator } from './policy-schema.ts';
@@ -47,6 +48,13 @@ const FILES = {
   ].join('---\n'),
   'escapes-policy/a\u001b[2J\n.yaml': manifest('EtcdPolicy', HOSTILE, `{mode: Enforce, ${HOSTILE}: 1}`),
   'broken-namespace/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata:\n\tname: shop',
+  'mixed/demo.yaml': manifest('EtcdCluster', 'demo', '{version: 3.6.16}'),
+  'mixed/dashboard.json': JSON.stringify({ title: 'x'.repeat(MAX_FILE_BYTES) }),
+  'mixed/git-crypt.yaml': Buffer.from('\0GITCRYPT\0\xff!', 'latin1'),
+  'mixed/jinja.yaml': '{% if etcd %}\napiVersion: druid.gardener.cloud/v1alpha1\nkind: Etcd\n{% endif %}',
+  'mixed/project.yaml': '%{ if admin }\nclusterResourceWhitelist:\n- kind: Namespace\n%{ endif }',
+  'export.json': `${asJson('first')}${' '.repeat(MAX_FILE_BYTES)}${asJson('last')}`,
+  'no-byte-order-mark/a.yaml': Buffer.from(manifest('EtcdCluster', 'demo', '{version: 3.6.16}'), 'utf16le'),
   'empty/all.yaml': '',
   'boolean-label/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {paid: yes}}',
   'no-anchor/a.yaml': manifest('EtcdCluster', 'demo', '*spec'),
@@ -229,6 +237,21 @@ test('text from the files neither controls the terminal nor forges a line', () =
 });
 
 const check = await createValidator(root);
+
+test("other tools' files in a directory are ignored, whatever their size, encoding or syntax", async () => {
+  const { manifests, unreadable } = await readFiles(join(directory, 'mixed'), check);
+  assert.deepEqual([manifests.map(({ name }) => name), unreadable], [['demo'], []]);
+});
+
+test('an export may be larger than the files that the plugin reads', async () => {
+  const { manifests, unreadable } = await readFiles(join(directory, 'export.json'), check);
+  assert.deepEqual([manifests.map(({ name }) => name), unreadable], [['first', 'last'], []]);
+});
+
+test('a manifest that cannot be decoded is not mistaken for a binary file', async () => {
+  const { unreadable } = await readFiles(join(directory, 'no-byte-order-mark'), check);
+  assert.match(unreadable.join(), /a\.yaml: is neither UTF-8 nor UTF-16/);
+});
 
 test('a wrong value is reported with what to write', () => {
   const messages = (kind: string, spec: string): string[] =>

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtempDisposable, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { it } from 'node:test';
@@ -19,6 +19,14 @@ it('reads the YAML and JSON files of a directory in order, and subdirectories on
     (await listFiles(directory.path, true)).map((path) => relative(directory.path, path)),
     ['a.json', 'b.yml', 'inner.yaml/c.yaml'],
   );
+});
+
+it('follows symbolic links to subdirectories', async () => {
+  await using directory = await createTempDir();
+  await using shared = await createTempDir();
+  await writeFile(join(shared.path, 'a.yaml'), '');
+  await symlink(shared.path, join(directory.path, 'linked.yaml'));
+  assert.deepEqual(await listFiles(directory.path, true), [join(directory.path, 'linked.yaml/a.yaml')]);
 });
 
 it('names a file that it cannot read, without the control characters of its name', async () => {
@@ -43,6 +51,6 @@ it('stops reading an endless stream at the limit', async () => {
     const chunk = Buffer.alloc(2 ** 20, 'a');
     while (++mebibytes > 0) yield chunk;
   }
-  await assert.rejects(readStream('stdin', endless()), { message: /^stdin: is larger than the limit/ });
+  await assert.rejects(readStream('stdin', endless(), 16), { message: /^stdin: is larger than the limit/ });
   assert.equal(mebibytes, 17);
 });

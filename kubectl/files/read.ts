@@ -28,8 +28,8 @@ const STDIN = '-';
 /** The name of a path in messages. */
 export const displayName = (path: string): string => (path === STDIN ? 'stdin' : path);
 
-const tooLarge = (name: string): FileError =>
-  new FileError(name, undefined, `is larger than the limit of ${MAX_FILE_MIB} MiB. Split it into smaller files.`);
+const tooLarge = (name: string, maxMiB: number): FileError =>
+  new FileError(name, undefined, `is larger than the limit of ${maxMiB} MiB. Split it into smaller files.`);
 
 const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist. Check the path.',
@@ -56,32 +56,38 @@ export const decodeText = (name: string, bytes: Uint8Array): TextFile => {
 };
 
 /** Stops reading at the limit, because the size of a pipe is not known in advance. */
-export const readStream = async (name: string, stream: AsyncIterable<Uint8Array>): Promise<TextFile> => {
+export const readStream = async (name: string, stream: AsyncIterable<Uint8Array>, maxMiB: number): Promise<Buffer> => {
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of stream) {
     size += chunk.length;
-    if (size > MAX_FILE_BYTES) throw tooLarge(name);
+    if (size > maxMiB * 2 ** 20) throw tooLarge(name, maxMiB);
     chunks.push(chunk);
   }
-  return decodeText(name, Buffer.concat(chunks));
+  return Buffer.concat(chunks);
 };
 
 /** Reads a file, or stdin if the path is `-`. */
-export const readTextFile = async (path: string): Promise<TextFile> => {
+export const readBytes = (path: string, maxMiB: number): Promise<Buffer> => {
   const name = displayName(path);
-  if (path !== STDIN && (await stat(path).catch(rethrowFor(name))).size > MAX_FILE_BYTES) throw tooLarge(name);
-  return await readStream(name, path === STDIN ? process.stdin : createReadStream(path)).catch(rethrowFor(name));
+  return readStream(name, path === STDIN ? process.stdin : createReadStream(path), maxMiB).catch(rethrowFor(name));
 };
+
+export const readTextFile = async (path: string): Promise<TextFile> =>
+  decodeText(displayName(path), await readBytes(path, MAX_FILE_MIB));
+
+const isDirectory = async (path: string): Promise<boolean> => (await stat(path).catch(rethrowFor(path))).isDirectory();
 
 /** The YAML and JSON files of a directory in the order of their names, or the path itself if it is no directory. */
 export const listFiles = async (path: string, recursive: boolean): Promise<string[]> => {
-  if (path === STDIN || !(await stat(path).catch(rethrowFor(path))).isDirectory()) return [path];
-  const entries = await readdir(path, { recursive, withFileTypes: true }).catch(rethrowFor(path));
-  return entries
-    .filter((entry) => !entry.isDirectory() && /\.(ya?ml|json)$/i.test(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name))
-    .sort();
+  if (path === STDIN || !(await isDirectory(path))) return [path];
+  // With `withFileTypes`, Node.js would skip symbolic links to directories.
+  const names = await readdir(path, { recursive }).catch(rethrowFor(path));
+  const files: string[] = [];
+  for (const name of names.filter((one) => /\.(ya?ml|json)$/i.test(one)).sort()) {
+    if (!(await isDirectory(join(path, name)))) files.push(join(path, name));
+  }
+  return files;
 };
 
 /** Reads what `kubectl apply -f PATH` reads: a file, stdin, or a directory without its subdirectories. */
