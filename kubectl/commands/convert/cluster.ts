@@ -102,11 +102,14 @@ const convertImage = (container: Fields, at: string, warn: Warn): Pick<EtcdClust
   return { version, ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }) };
 };
 
+/** A variable that Flux, envsubst or kustomize substitutes before the manifest is applied. */
+const VARIABLE = /\$[{(\w]/;
+
 /** The old API also accepts a fraction without quotes, which this one does not. */
 const convertQuantity = (value: unknown, path: Parameters<Reject>[0], reject: Reject): string => {
   const text = isQuantity(value) ? String(value) : JSON.stringify(value);
   const advice = quantityAdvice(text, path.at(-1) === 'cpu');
-  if (advice !== undefined) reject(path, advice);
+  if (advice !== undefined && !VARIABLE.test(text)) reject(path, advice);
   return text;
 };
 
@@ -200,6 +203,12 @@ const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 const convertOptions = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
   const given = fields.take('spec.options', isRecord) ?? {};
   const volumeBytes = limited ? quantityToNumber(storage.size ?? '') : undefined;
+  if (limited && volumeBytes === undefined && given['quota-backend-bytes'] === undefined) {
+    warn(
+      'spec.options.quota-backend-bytes',
+      `defaulted to 95% of ${storage.size}, which cannot be computed. Set spec.options.quotaBackendBytes so that the data fits`,
+    );
+  }
   const flags: Record<string, unknown> = {
     ...(volumeBytes === undefined ? {} : { 'quota-backend-bytes': Math.floor(volumeBytes * QUOTA) }),
     // In revision mode, etcd would interpret the five minutes as a number of revisions.

@@ -42,6 +42,21 @@ it('names the expected type of a field that it drops', async () => {
   assert.match((await run(old('{replicas: "5"}'))).output, /spec\.replicas was dropped, because it must be a number/);
 });
 
+it('keeps variables that a GitOps tool substitutes later, and warns that the quota depends on one', async () => {
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the syntax of Flux.
+  const [size, memory] = ['${SIZE}', '${MEMORY:=1Gi}'];
+  const storage = `{storage: {volumeClaimTemplate: {spec: {resources: {requests: {storage: "${size}"}}}}}}`;
+  const { code, output } = await run(`${old(storage)}---\n${withResources(`{limits: {memory: "${memory}"}}`)}`);
+  assert.equal(code, 0);
+  for (const text of [`size: ${size}\n`, `memory: ${memory}\n`, `defaulted to 95% of ${size}`])
+    assert.ok(output.includes(text), output);
+});
+
+it('lists the skipped objects, but not documents that are no Kubernetes objects', async () => {
+  const { output } = await run(`${old('{}')}---\nreplicaCount: 3\n---\nkind: Secret\nmetadata: {name: s}`);
+  assert.match(output, /kinds are converted: Secret s\.\n/);
+});
+
 it('prints only the errors, each with its line, if a quantity, kind or name is invalid', async () => {
   const { code, output } = await run(
     [

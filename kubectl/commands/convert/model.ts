@@ -123,9 +123,10 @@ export const convert = (objects: readonly unknown[], suffix: string, takesOver =
   const manifests = objects.flatMap((value, object): Manifest[] => {
     const fields = trackFields(withoutNulls(value));
     const [version, kind, name] = ['apiVersion', 'kind', 'metadata.name'].map((path) => fields.take(path, isString));
-    const title = `${kind ?? 'an object without a kind'} ${name ?? 'without a name'}`;
+    const title = `${kind ?? 'Object'} ${name ?? 'without a name'}`;
     if (version !== OLD_VERSION) {
-      others.push(title);
+      // Values files, JSON patches and most kustomizations have no kind.
+      if (kind !== undefined) others.push(title);
       return [];
     }
     const reject: Reject = (path, why) =>
