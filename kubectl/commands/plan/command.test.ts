@@ -284,7 +284,11 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
       (await planFile({ storage: { medium: 'Memory', size: '1Gi' } })).output,
       /^This creates a new cluster/,
     );
-    await assert.rejects(planFile({}, 'list persistentvolumeclaims'), /Cannot determine whether this creates a new/);
+    for (const permission of ['list persistentvolumeclaims', 'get etcdquorums']) {
+      const { code, output } = await planFile({ storage: { medium: 'Memory', size: '1Gi' } }, permission);
+      assert.equal(code, 0);
+      assert.match(output.replaceAll(/\s+/g, ' '), new RegExp(`comes back with its data instead.*${permission}`));
+    }
   });
 
   it('shows that orphaned members are adopted', async () => {

@@ -102,23 +102,20 @@ const collectRemarks = (
 
 type ClusterRef = Pick<ClusterForecast, 'name' | 'namespace'>;
 
-const requireKnown = <T>(name: string, read: Read<T>): T => {
-  if (read.known) return read.value;
-  throw new CommandError(
-    `Cannot determine whether this creates a new cluster or brings back a deleted ${name} with its data: ${read.missing.why}.`,
-  );
-};
+const RESUMES = 'whether a deleted cluster with this name comes back with its data instead';
 
 /** Finds a cluster that still runs although its EtcdCluster is gone. Throws if something else is left of it. */
-const findOrphaned = async (reader: Reader, { name, namespace }: ClusterRef): Promise<Resumed | undefined> => {
+const findOrphaned = async (reader: Reader, { name, namespace }: ClusterRef): Promise<Read<Resumed | undefined>> => {
   const found = reader.kube.get({ resource: resources.etcdquorums, namespace, name }, reader);
-  const quorum = requireKnown(name, await tryRead('', `get etcdquorums in namespace ${namespace}`, found));
-  const { clusterID } = quorum?.status ?? {};
+  const quorum = await tryRead(RESUMES, `get etcdquorums in namespace ${namespace}`, found);
+  if (!quorum.known) return quorum;
+  const { clusterID } = quorum.value?.status ?? {};
   // An orphaning deletion removes the owner. Otherwise the garbage collector is about to delete the EtcdQuorum.
-  if (clusterID !== undefined && (quorum?.metadata.ownerReferences ?? []).length === 0)
-    return { from: 'OrphanedMembers', clusterID };
-  if (requireKnown(name, await readVolumes(reader, namespace, `${LABELS.cluster}=${name}`)).length === 0)
-    return undefined;
+  if (clusterID !== undefined && (quorum.value?.metadata.ownerReferences ?? []).length === 0)
+    return { known: true, value: { from: 'OrphanedMembers', clusterID } };
+  const volumes = await readVolumes(reader, namespace, `${LABELS.cluster}=${name}`, RESUMES);
+  if (!volumes.known) return volumes;
+  if (volumes.value.length === 0) return { known: true, value: undefined };
   throw new CommandError(
     `Cannot determine the outcome: volumes with the label ${LABELS.cluster}=${name} exist without an EtcdCluster. If ${name} is still being deleted, try again in a minute. Otherwise see docs/runbooks/unexpected-members.md`,
   );
@@ -138,12 +135,12 @@ const planNewCluster = async (
   const plain = { ...simulated, remarks: [], notShown: [] };
   if (simulated.refusal !== undefined || quorum === undefined) return { outcome: 'Refused', ...plain };
   const orphaned = isKnown ? undefined : await findOrphaned(reader, ref);
-  if (orphaned !== undefined) {
+  if (orphaned?.known && orphaned.value !== undefined) {
     const remarks = ['the members are then updated to match this spec, which is not simulated'];
-    return { outcome: 'Resumes', ...plain, objects: [], resumes: orphaned, remarks };
+    return { outcome: 'Resumes', ...plain, objects: [], resumes: orphaned.value, remarks };
   }
-  const retained = requireKnown(name, await readVolumes(reader, namespace, `${LABELS.retained}=${name}`));
-  const resumed = simulateResume(name, quorum.spec, retained);
+  const retained = await readVolumes(reader, namespace, `${LABELS.retained}=${name}`, RESUMES);
+  const resumed = simulateResume(name, quorum.spec, ifKnown(retained) ?? []);
   if (resumed !== undefined) {
     if (resumed.stops !== undefined) return { outcome: 'Stops', ...plain, ...resumed };
     const remarks = [
@@ -161,6 +158,7 @@ const planNewCluster = async (
     outcome: 'New',
     ...omitUndefined({ makes }),
     ...plain,
+    notShown: missingIn([orphaned?.known === false ? orphaned : retained]),
     remarks: isKnown
       ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
       : [],

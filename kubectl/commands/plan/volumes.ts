@@ -15,9 +15,10 @@ export const readVolumes = (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
   labelSelector: string,
+  what = EXPANSION,
 ): Promise<Volumes> =>
   tryRead(
-    EXPANSION,
+    what,
     `list persistentvolumeclaims in namespace ${namespace}`,
     kube
       .list(resources.persistentvolumeclaims, { namespace, labelSelector, signal, deadlineMs })
