@@ -141,7 +141,7 @@ const failToExpand = async (harness: Harness): Promise<void> => {
 const revertExpansion = async (harness: Harness): Promise<void> => {
   harness.edit({ storage: { size: '1Gi' } });
   await harness.settled();
-  await harness.until((now) => now.quorum?.status?.smallestVolumeSize === undefined, 'no volume is too small');
+  await harness.until((now) => now.etcdCluster?.status?.smallestVolumeSize === undefined, 'no volume is too small');
   assert.equal(harness.etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted')?.status, 'True');
   assert.equal(condition(harness, 'Degraded')?.status, 'False');
   for (const { spec } of harness.members)

@@ -244,12 +244,12 @@ export const createFakeCrossplane = (
       return { ...condition, lastTransitionTime: old?.lastTransitionTime ?? new Date(now()).toISOString() };
     });
     // Crossplane writes the status twice: first the fields with the old conditions, and then the new conditions.
+    // The first write is a server-side apply, so it removes the fields that the functions no longer return.
     const write = (status: JsonObject): void => {
-      store.write(key, { kind: 'merge', manager: 'crossplane', body: { status } }, 'status');
+      store.write(key, { kind: 'apply', manager: 'crossplane', force: true, body: { status } }, 'status');
     };
-    if (before.length === 0) write({ ...projected });
-    else write({ ...projected, conditions: before as unknown as JsonObject[] });
-    write({ conditions: stamped as unknown as JsonObject[] });
+    write(before.length === 0 ? projected : { ...projected, conditions: before as unknown as JsonObject[] });
+    write({ ...projected, conditions: stamped as unknown as JsonObject[] });
   };
 
   return {
