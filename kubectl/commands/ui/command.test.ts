@@ -82,6 +82,12 @@ describe('the data for the page', () => {
     );
   });
 
+  it('shows the size that a volume has, and not the one that it has failed to grow to', async () => {
+    const kube = createKube({ status: { smallestVolumeSize: '512Mi' } });
+    const { database } = await loadClusterPage(createContext(kube), new Map(), NAMESPACE, 'demo');
+    assert.equal(database.volume?.sizeBytes, 512 * 2 ** 20);
+  });
+
   it('leaves the quota, the tighter limit and the reclaimable space unknown without metrics', async () => {
     const { database } = await loadClusterPage(createContext(createKube()), new Map(), NAMESPACE, 'demo');
     assert.deepEqual(Object.keys(database), ['sizes', 'volume']);

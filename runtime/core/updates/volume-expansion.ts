@@ -24,8 +24,8 @@ export const volumesToGrow = (s: ClusterState): Step | undefined => {
 };
 
 /**
- * The size of the smallest volume that has not reached the size in the spec. The data is known to fit into that size, so
- * the spec may be lowered to it.
+ * The size of the smallest volume that has not reached the size in the spec. The spec may be lowered to it, which
+ * affects only the volumes of future members.
  */
 export const smallestUnexpandedSize = (s: ClusterState): string | undefined =>
   s.occupied
