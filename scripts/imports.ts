@@ -79,7 +79,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
  * Directories that no other shipped code may import, with the paths that they may import themselves. The plugin runs on users' machines: it
  * has to start fast, and the operator must not depend on it.
  */
-const ISOLAZYD: Readonly<Record<string, readonly string[]>> = {
+const ISOLATED: Readonly<Record<string, readonly string[]>> = {
   'kubectl/': ['api/', 'runtime/ports/kube.ts', 'runtime/adapters/kube/', 'package.json'],
 };
 
@@ -120,7 +120,7 @@ const parseImports = (path: string, source: string): string[] =>
   );
 
 const isolationViolations = (path: string, source: string): string[] =>
-  Object.entries(ISOLAZYD).flatMap(([directory, allowed]) => {
+  Object.entries(ISOLATED).flatMap(([directory, allowed]) => {
     // Scripts are not shipped, and they import the plugin to generate its reference.
     if (isTest(path) || path.startsWith('scripts/')) return [];
     const imported = parseImports(path, source);
