@@ -80,7 +80,13 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
  * has to start fast, and the operator must not depend on it.
  */
 const ISOLATED: Readonly<Record<string, readonly string[]>> = {
-  'kubectl/': ['api/', 'runtime/ports/kube.ts', 'runtime/adapters/kube/', 'package.json'],
+  'kubectl/': [
+    'api/',
+    'runtime/ports/kube.ts',
+    'runtime/adapters/kube/',
+    'runtime/adapters/no-proxy.ts',
+    'package.json',
+  ],
 };
 
 /**

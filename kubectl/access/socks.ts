@@ -1,7 +1,7 @@
 /** Connects through a SOCKS5 proxy, such as `ssh -D`. Node.js supports only HTTP proxies. */
 import type { Agent, ClientRequestArgs } from 'node:http';
 import type { Socket } from 'node:net';
-import { hostOf } from './proxy.ts';
+import { hostOf } from '../../runtime/adapters/no-proxy.ts';
 
 const DEFAULT_PORT = 1080;
 const HANDSHAKE_TIMEOUT_MS = 10_000;

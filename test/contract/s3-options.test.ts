@@ -1,13 +1,16 @@
 /** Checks how each bucket option affects requests, and which credentials the bundled agent uses. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo, Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, describe, test } from 'node:test';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
@@ -83,6 +86,32 @@ describe('a bucket option', () => {
     assert.deepEqual(checksums(await recordPut({})), []);
     assert.deepEqual(checksums(await recordPut({ checksums: 'WhenRequired' })), []);
     assert.ok(checksums(await recordPut({ checksums: 'WhenSupported' })).length > 0);
+  });
+
+  test('checksums: there is no Content-MD5 in FIPS mode, which is simulated', async (t) => {
+    const { mock } = t.mock.method(crypto, 'getFips', () => 1);
+    syncBuiltinESMExports();
+    t.after(() => {
+      mock.restore();
+      syncBuiltinESMExports();
+    });
+    assert.equal((await recordPut({})).headers['content-md5'], undefined);
+  });
+
+  test('checksums: there is no Content-MD5 for a directory bucket', async (t) => {
+    const session = '<AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey><SessionToken>c</SessionToken>';
+    const expiry = '<Expiration>2100-01-01T00:00:00Z</Expiration>';
+    const digests: unknown[] = [];
+    const server = createServer(({ method, headers }, response) => {
+      if (method === 'PUT') digests.push(headers['content-md5']);
+      response.statusCode = method === 'HEAD' ? 404 : 200;
+      response.end(method === 'GET' ? `<Result><Credentials>${session}${expiry}</Credentials></Result>` : '');
+    });
+    const endpoint = `http://127.0.0.1:${await listen(t, server)}`;
+    const store = createS3Store({ endpoint, bucket: 'etcd--use1-az4--x-s3', credentials, forcePathStyle: false });
+    t.after(() => store.close());
+    await store.put('a.db', Readable.from([Buffer.from('hi')]), { owner: 'u' });
+    assert.deepEqual(digests, [undefined]);
   });
 
   test('region: the client signs requests for this region', async () => {

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
 import { describe, type TestContext, test } from 'node:test';
 import { inspect } from 'node:util';
 import { PROXY_LOGIN_ENV } from '../../core/store/proxy.ts';
+import { StoreError } from '../../ports/snapshot-store.ts';
 import { type Environment, readProxyEnv } from './proxy.ts';
 import { forwardProxy, listen, openStore } from './server.fixture.ts';
 
@@ -47,6 +50,26 @@ describe('the proxy variables', () => {
     assert.equal(readProxyEnv(env, 'https://[fd00::1]:9000')?.NO_PROXY, '.cluster.local,.svc,fd00::1');
   });
 
+  test('do not apply to the name of a Service, even if NO_PROXY omits it', async (t) => {
+    const { port, proxy, proxied } = await setUp(t);
+    t.mock.method(dns, 'lookup', (_: string, __: object, done: (error: null, found: dns.LookupAddress[]) => void) =>
+      done(null, [{ address: '127.0.0.1', family: 4 }]),
+    );
+    const env = { HTTP_PROXY: proxy.url, NO_PROXY: '10.0.0.0/8' };
+    for (const host of ['minio', 'minio.storage.svc', 'minio.storage.svc.cluster.local', 'a.b.svc.cluster.local.']) {
+      assert.deepEqual(await proxied(env, host), [], host);
+    }
+    await openStore(t, { endpoint: `http://minio.storage.svc:${port}`, forcePathStyle: false, env }).find('a.db');
+    assert.deepEqual(proxy.requests, []);
+    assert.deepEqual(await proxied(env, 's3.svc.example.org'), ['HEAD s3.svc.example.org']);
+  });
+
+  test('may be unusable if the store does not need them', async (t) => {
+    const { proxied } = await setUp(t);
+    assert.deepEqual(await proxied({ HTTPS_PROXY: 'socks5://proxy' }), []);
+    assert.deepEqual(await proxied({ HTTP_PROXY: 'socks5://proxy', NO_PROXY: '127.0.0.0/8' }), []);
+  });
+
   test('take a login from the URL or from the Secret, with any characters', async (t) => {
     const { proxy, proxied } = await setUp(t);
     assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url.replace('//', '//me:a%40b@') }), ['HEAD 127.0.0.1 me:a@b']);
@@ -57,7 +80,7 @@ describe('the proxy variables', () => {
   test('are rejected if they are unusable, without quoting the password', () => {
     for (const url of ['socks5://me:hunter2@proxy', 'http://me:hunter2@proxy:port', 'http://me:hunter2%@proxy']) {
       assert.throws(
-        () => readProxyEnv({ https_proxy: url }, 'https://s3'),
+        () => readProxyEnv({ https_proxy: url }, 'https://s3.example.org'),
         (error) => /use the proxy in HTTPS_PROXY/.test(String(error)) && !inspect(error).includes('hunter2'),
       );
     }
@@ -87,4 +110,18 @@ describe('a proxy that refuses a tunnel', () => {
     await assert.rejects(store.remove('a.db'), /HTTP 403/);
     await proxy.refusedClosed();
   });
+});
+
+test('a proxy that hangs up, stays silent or is no proxy is reported without its password', async (t) => {
+  for (const reply of ['', undefined, 'SSH-2.0\r\n\r\n']) {
+    const server = createTcpServer((socket) => socket.once('data', () => reply === undefined || socket.end(reply)));
+    const port = await listen(t, server);
+    const env = { HTTPS_PROXY: `http://me:hunter2@127.0.0.1:${port}` };
+    const store = openStore(t, { endpoint: `https://127.0.0.1:${port}`, env }, { maxAttempts: 1, silenceMs: 200 });
+    await assert.rejects(store.remove('a.db'), (error) => {
+      assert.ok(error instanceof StoreError, String(error));
+      assert.doesNotMatch(inspect(error, { depth: 9 }), /hunter2/);
+      return true;
+    });
+  }
 });

@@ -2,9 +2,10 @@
  * Translates the proxy variables for the `proxyEnv` option of Node.js agents. Only the store's client and its STS client
  * use the result, so etcd members, the metadata service and the Pod Identity agent are always reached directly.
  */
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { PROXY_LOGIN_ENV } from '../../core/store/proxy.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
+import { hostOf, matchesNoProxy } from '../no-proxy.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -12,12 +13,16 @@ export type ProxyEnv = { readonly HTTP_PROXY: string; readonly HTTPS_PROXY: stri
 
 const readVariable = (env: Environment, name: string): string => (env[name] || env[name.toLowerCase()] || '').trim();
 
-/** Validates the URL here, because the error from Node.js would quote its password. */
-const readProxyUrl = (env: Environment, name: string): string => {
+/**
+ * Validates the URL here, because the error from Node.js would quote its password. An unusable URL is ignored unless the
+ * store needs it, because the platform may have set it for other programs.
+ */
+const readProxyUrl = (env: Environment, name: string, isNeeded: boolean): string => {
   const text = readVariable(env, name);
   if (text === '') return '';
   const url = URL.parse(text.includes('://') ? text : `http://${text}`);
   if (url === null || !['http:', 'https:'].includes(url.protocol) || /%(?![0-9a-f]{2})/i.test(text)) {
+    if (!isNeeded) return '';
     const detail = 'it must be an http:// or https:// URL, with special characters in its password percent-encoded';
     throw new StoreError('Unreachable', `use the proxy in ${name}`, detail);
   }
@@ -29,32 +34,25 @@ const readProxyUrl = (env: Environment, name: string): string => {
   return url.href;
 };
 
-const isInSubnet = (host: string, cidr: string): boolean => {
-  const [network = '', bits = ''] = cidr.split('/');
-  const version = isIP(network);
-  if (version === 0 || isIP(host) !== version || !/^\d+$/.test(bits)) return false;
-  const [family, maxBits] = version === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
-  if (Number(bits) > maxBits) return false;
-  const subnet = new BlockList();
-  subnet.addSubnet(network, Number(bits), family);
-  return subnet.check(host, family);
-};
+/** Whether the name resolves only inside Kubernetes, so that no proxy could reach it, whatever `NO_PROXY` says. */
+const isServiceName = (host: string): boolean =>
+  /\.(?:svc|cluster\.local)\.?$/.test(host) || (/^[\w-]+$/.test(host) && host !== 'localhost');
 
-/** Kubernetes users write `NO_PROXY` for Go, which unlike Node.js knows CIDRs and lets a domain match its subdomains. */
-const translateNoProxy = (list: string, endpointHost: string): string =>
-  list
-    .split(/[\s,]+/)
-    .flatMap((entry) => {
-      if (entry.includes('/')) return isInSubnet(endpointHost, entry) ? [endpointHost] : [];
-      const isDomain = /^\w[\w.-]*$/.test(entry) && isIP(entry) === 0;
-      return [isDomain ? `.${entry}` : entry];
-    })
-    .join(',');
+/** Node.js matches the subdomains of a name, such as a bucket's, only if it has a leading dot. */
+const withSubdomains = (entry: string): string =>
+  /^\w[\w.-]*$/.test(entry) && isIP(entry) === 0 ? `.${entry}` : entry;
 
 /** Returns undefined if no proxy is set. */
 export const readProxyEnv = (env: Environment, endpoint: string): ProxyEnv | undefined => {
-  const [HTTP_PROXY, HTTPS_PROXY] = [readProxyUrl(env, 'HTTP_PROXY'), readProxyUrl(env, 'HTTPS_PROXY')];
+  const url = URL.parse(endpoint);
+  // The SDK reports the invalid endpoint.
+  if (url === null) return undefined;
+  const entries = readVariable(env, 'NO_PROXY').split(/[\s,]+/);
+  const isDirect = isServiceName(hostOf(url)) || matchesNoProxy(url, entries);
+  const HTTP_PROXY = readProxyUrl(env, 'HTTP_PROXY', !isDirect && url.protocol === 'http:');
+  const HTTPS_PROXY = readProxyUrl(env, 'HTTPS_PROXY', !isDirect && url.protocol === 'https:');
   if (HTTP_PROXY === '' && HTTPS_PROXY === '') return undefined;
-  const host = URL.parse(endpoint)?.hostname.replace(/^\[(.*)\]$/, '$1') ?? '';
-  return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: translateNoProxy(readVariable(env, 'NO_PROXY'), host) };
+  // Node.js still needs the other entries, for STS and for a bucket's own host name.
+  const direct = [...entries.filter((entry) => !entry.includes('/')), ...(isDirect ? [hostOf(url)] : [])];
+  return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: direct.map(withSubdomains).join(',') };
 };

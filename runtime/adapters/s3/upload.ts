@@ -1,5 +1,5 @@
 /** Uploads a database to a bucket, as a multipart upload if it is large, and removes the parts on failure. */
-import { hash } from 'node:crypto';
+import { getFips, hash } from 'node:crypto';
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
@@ -63,10 +63,12 @@ const send = <T>({ bucket, object, call }: Upload, work: Parameters<typeof runRe
 
 /**
  * A bucket with Object Lock rejects data without a checksum. `Content-MD5` is the one that every S3 server accepts, but
- * some reject it next to another.
+ * some reject it next to another. OpenSSL has no MD5 in FIPS mode, and AWS's directory buckets do not support it.
  */
-const withChecksum = ({ checksum }: Bucket, Body: Uint8Array): { Body: Uint8Array; ContentMD5?: string } =>
-  checksum.ChecksumAlgorithm === undefined ? { Body, ContentMD5: hash('md5', Body, 'base64') } : { Body };
+const withChecksum = ({ name, checksum }: Bucket, Body: Uint8Array): { Body: Uint8Array; ContentMD5?: string } =>
+  checksum.ChecksumAlgorithm !== undefined || getFips() === 1 || name.endsWith('--x-s3')
+    ? { Body }
+    : { Body, ContentMD5: hash('md5', Body, 'base64') };
 
 const startMultipartUpload = async (upload: Upload): Promise<string | undefined> => {
   const { bucket, object, Metadata } = upload;
