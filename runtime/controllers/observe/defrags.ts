@@ -28,6 +28,9 @@ export const observedDefrags = (
     .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isFinished(status))
     .filter((defrag) => originalOf(defrag) === undefined)
     .map(observedDefrag);
-  const running = caches.snapshots.byIndex(clusterKey(cluster)).find(({ status }) => status?.phase === 'Started');
+  // A snapshot whose Pod cannot start reads nothing, and would delay the repair of a full database for hours.
+  const running = caches.snapshots
+    .byIndex(clusterKey(cluster))
+    .find(({ status }) => status?.phase === 'Started' && status.blockedSince === undefined);
   return omitUndefined({ defrags: defrags.length === 0 ? undefined : defrags, snapshotting: running?.metadata.name });
 };
