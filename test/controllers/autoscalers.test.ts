@@ -1,7 +1,7 @@
 /** Node autoscalers are simulated by what they do: they add nodes late, taint them and read annotations. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EVICTION_ANNOTATIONS } from '../../api/names.ts';
+import { ANNOTATIONS, EVICTION_ANNOTATIONS } from '../../api/names.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
 import { withCluster } from './canary.ts';
 import { createHarness, type Harness } from './harness.ts';
@@ -159,9 +159,9 @@ describe('the annotations for autoscalers', () => {
     return values(harness);
   };
 
-  for (const [what, spec] of [
-    ['in memory', { storage: { medium: 'Memory' } }],
-    ['on a local volume', {}],
+  for (const [what, spec, ofThree] of [
+    ['in memory', { storage: { medium: 'Memory' } }, '- -'],
+    ['on a local volume', {}, 'true -'],
   ] as const) {
     it(
       `protect a single member ${what}, and follow scaling without a restart`,
@@ -169,9 +169,36 @@ describe('the annotations for autoscalers', () => {
         const { uid } = harness.podOf(0).metadata;
         assert.deepEqual(await values(harness), ['false true']);
         assert.deepEqual(await scaled(harness, 2), ['- -']);
-        assert.deepEqual(await scaled(harness, 3), ['true -']);
+        assert.deepEqual(await scaled(harness, 3), [ofThree]);
         assert.equal(harness.podOf(0).metadata.uid, uid);
         assert.deepEqual(await scaled(harness, 1), ['false true']);
+      }),
+    );
+  }
+
+  for (const replicas of [1, 3]) {
+    it(
+      `are added to ${replicas} running Pods of an earlier release, after which nothing is written or read`,
+      withCluster({ replicas }, async (harness) => {
+        const expected = await values(harness);
+        const before = harness.pods.map(({ metadata }) => metadata.uid);
+        for (const pod of harness.pods) {
+          harness.change(resources.pods, pod.metadata.name, ({ metadata: { annotations = {} } }) => {
+            for (const key of [safeToEvict, doNotDisrupt, ANNOTATIONS.eviction]) delete annotations[key];
+          });
+        }
+        assert.deepEqual(await values(harness), expected);
+        assert.deepEqual(
+          harness.pods.map(({ metadata }) => metadata.uid),
+          before,
+        );
+        const calls: string[] = [];
+        harness.intercept((call, proceed) => {
+          if (/pods|persistentvolume/.test(call.what)) calls.push(call.what);
+          return proceed();
+        });
+        await harness.advance(30 * MINUTE);
+        assert.deepEqual(calls, []);
       }),
     );
   }

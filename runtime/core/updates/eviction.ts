@@ -20,7 +20,8 @@ const desiredAnnotations = (s: Listed, slot: Slot): Annotations | undefined => {
   if (membership.value.members.filter(({ isLearner }) => !isLearner).length > 1) {
     // The spec's size avoids removing and adding the annotation whenever one of three members is replaced.
     const isProtected = budget?.deleting === false && s.quorum.spec.replicas >= MIN_REPLICAS_TO_EVICT;
-    if (!isProtected) return {};
+    // Evicting an in-memory member destroys a copy of the data, which only the user may trade for fewer nodes.
+    if (!isProtected || slot.volatile) return {};
     // A member that is starting keeps what it has, because the PodDisruptionBudget does not count it yet.
     return slot.serving ? { [safeToEvict]: 'true' } : undefined;
   }
