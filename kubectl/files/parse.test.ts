@@ -36,6 +36,10 @@ describe('the parser rejects, with the line and advice,', () => {
       assert.throws(() => parse(text), { message: /^f:\d: invalid YAML.* must be indented more than their key\.$/ });
   });
 
+  it('a YAML document that would not fit into memory', () => {
+    assert.throws(() => parse(`a: ${'x'.repeat(64 * 2 ** 20)}`), { message: /^f:1: .* larger than 64 MiB.*-o json/ });
+  });
+
   it('aliases that exceed the limits only as long strings, across documents or in depth', () => {
     const document = `a: &a ${'x'.repeat(100_000)}\nb: [${Array(100).fill('*a').join()}]\n`;
     assert.equal(parse(document).length, 1);

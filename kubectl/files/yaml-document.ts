@@ -121,8 +121,13 @@ const convertNode = (conversion: Conversion, node: unknown, depth: number): unkn
   return value;
 };
 
+/** The syntax tree of a much larger document would exceed Node.js's default heap of 4 GiB. JSON needs no tree. */
+const MAX_DOCUMENT_MIB = 64;
+
 /** Expects line breaks to be `\n`. Throws a FileError for a document that kubectl would not read. */
 export const parseYamlDocument = (excerpt: Excerpt, budget: AliasBudget): unknown => {
+  if (excerpt.end - excerpt.start > MAX_DOCUMENT_MIB * 2 ** 20)
+    throw errorAt(excerpt, 0, `the YAML document is larger than ${MAX_DOCUMENT_MIB} MiB. Export it with -o json.`);
   rejectControlCharacters(excerpt);
   const conversion = { excerpt, anchors: new Map(), budget };
   const root = compose(excerpt);
