@@ -66,14 +66,17 @@ describe('a node', () => {
   }
 });
 
-type Options = { nodes?: object[]; terms?: NodeSelectorTerm[] | undefined; pinned?: boolean };
+type Options = { nodes?: object[]; terms?: NodeSelectorTerm[] | undefined; pinned?: boolean; source?: object };
 const contextFor = (options: Options = {}) => {
   const store = fakeKubeStore();
   for (const one of options.nodes ?? []) store.put(resources.nodes, one as Obj);
   if (options.pinned !== false) {
     store.put(resources.persistentvolumes, {
       metadata: { name: 'pv-1' },
-      spec: options.terms === undefined ? {} : { nodeAffinity: { required: { nodeSelectorTerms: options.terms } } },
+      spec: {
+        ...options.source,
+        ...(options.terms === undefined ? {} : { nodeAffinity: { required: { nodeSelectorTerms: options.terms } } }),
+      },
     } as unknown as Obj);
   }
   const { kube } = kubeInProcess(store);
@@ -170,7 +173,14 @@ describe('the nodes that can mount a volume', () => {
   }
 
   test('are gone only if a label names the node', async () => {
-    for (const key of ['topology.topolvm.io/node', 'openebs.io/nodename', 'openebs.io/nodeid', 'linbit.com/hostname']) {
+    for (const key of [
+      'topology.topolvm.io/node',
+      'topology.localdisk.csi.acstor.io/node',
+      'topology.carina.storage.io/node',
+      'openebs.io/nodename',
+      'openebs.io/nodeid',
+      'linbit.com/hostname',
+    ]) {
       const matchExpressions = [key, 'topology.kubernetes.io/zone'].map((one) => ({
         key: one,
         operator: 'In',
@@ -178,6 +188,19 @@ describe('the nodes that can mount a volume', () => {
       }));
       const found = await observeVolumeNode(contextFor({ terms: [{ matchExpressions }] }), pvc, signal);
       assert.deepEqual(found?.known && found.value.node, { is: 'gone' }, key);
+    }
+  });
+
+  test('are gone whatever the label is called if the volume is a path on the node', async () => {
+    for (const source of [{ local: { path: '/data' } }, { hostPath: { path: '/data' } }]) {
+      const observe = (key: string) => {
+        const terms = [{ matchExpressions: [{ key, operator: 'In', values: ['a'] }] }];
+        return observeVolumeNode(contextFor({ source, terms }), pvc, signal);
+      };
+      const found = await observe('example.com/machine-serial');
+      assert.deepEqual(found?.known && found.value.node, { is: 'gone' });
+      // The path may be a file system that all nodes of the zone mount.
+      assert.equal((await observe('topology.kubernetes.io/zone'))?.known, false);
     }
   });
 

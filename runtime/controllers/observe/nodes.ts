@@ -10,7 +10,7 @@ import type {
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
-import { isDrainTaint, isNodeKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
+import { isDrainTaint, isNodeKey, isTopologyKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
@@ -93,12 +93,17 @@ type Selection = {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   readonly name: string;
-  /** True unless the term names particular nodes. Another matching node may then appear at any time. */
-  readonly isZonal: boolean;
 };
 
-const namesNodes = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): boolean =>
-  matchFields.length > 0 || matchExpressions.some(({ key, operator }) => operator === 'In' && isNodeKey(key));
+/** A `local` or `hostPath` volume is on a node's own disk, whichever label its provisioner uses to find that node. */
+const namesNodes = (
+  { spec }: PersistentVolume,
+  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
+): boolean => {
+  const isOnNode = (spec?.local ?? spec?.hostPath) !== undefined;
+  const namesNode = (key: string): boolean => isNodeKey(key) || (isOnNode && !isTopologyKey(key));
+  return matchFields.length > 0 || matchExpressions.some(({ key, operator }) => operator === 'In' && namesNode(key));
+};
 
 /** Converts a term to the selectors of a list request, or returns undefined if the API server cannot select by it. */
 const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
@@ -114,7 +119,6 @@ const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
     ...(selectors.length === 0 ? {} : { labelSelector: selectors.join(',') }),
     ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
     name: names.length === 0 ? selectors.join(',') : names.join(', '),
-    isZonal: !namesNodes({ matchExpressions, matchFields }),
   };
 };
 
@@ -152,7 +156,7 @@ export const nodesOfVolume = async (
     nodes.push(...listed.items);
   }
   const names = selections.map((one) => one?.name).join(', ');
-  const isZonal = selections.some((one) => one?.isZonal === true);
+  const isZonal = !terms.every((term) => namesNodes(volume, term));
   const hasNoNode = ({ key, operator, values = [] }: NodeSelectorRequirement): boolean =>
     operator === 'In' && values.some((value) => !nodes.some(({ metadata }) => metadata?.labels?.[key] === value));
   const hasEmptyArea = isZonal && terms.some(({ matchExpressions = [] }) => matchExpressions.some(hasNoNode));
@@ -175,7 +179,8 @@ export const isLocalVolume = async (
   try {
     const volume = await kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
     if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
-    const isLocal = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.every(namesNodes) === true;
+    const isLocal =
+      volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.every((term) => namesNodes(volume, term)) === true;
     localVolumes.set(claim, isLocal);
     return known(isLocal);
   } catch (error) {

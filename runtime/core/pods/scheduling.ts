@@ -6,7 +6,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
 
 /** The labels with which Kubernetes and cloud providers name a zone or region, unlike a user's `security-zone`. */
-const isTopologyKey = (key: string): boolean =>
+export const isTopologyKey = (key: string): boolean =>
   /^(?:topology|failure-domain)\.[^/]+\/(?:zone|zone-id|region)$|^csi\.hetzner\.cloud\/location$/.test(key);
 
 /**
