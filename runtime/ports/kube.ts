@@ -125,6 +125,11 @@ export type ListOptions<T extends KubeObject = KubeObject> = CallOptions & {
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
+  /**
+   * `0` allows a possibly stale response from the server's cache, which ignores the page size. Defaults to the most
+   * recent state.
+   */
+  resourceVersion?: string | undefined;
   /** Strips fields from each object as soon as its page has arrived, so that only one page is held in full. */
   trim?: ((object: Stored<T>) => void) | undefined;
   /** The page size, which defaults to 500. All pages are always fetched, each with its own deadline. */

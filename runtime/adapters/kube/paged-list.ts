@@ -1,7 +1,4 @@
-/**
- * Paginated list requests. They name no resource version, because the API server ignores the page size for
- * `resourceVersion=0`. All pages then belong to one consistent snapshot, from which a watch can continue.
- */
+/** Paginated list requests. All pages belong to one snapshot, from which a watch can continue. */
 import {
   apiVersionOf,
   isKubeError,
@@ -38,6 +35,8 @@ const readPage = async <T extends KubeObject>(
       fieldSelector: options.fieldSelector,
       limit: options.limit ?? PAGE,
       continue: token,
+      // A continue token already encodes the resource version.
+      resourceVersion: token === undefined ? options.resourceVersion : undefined,
     },
   };
   const { metadata, items } = ((await send(config, call, options)) ?? {}) as {

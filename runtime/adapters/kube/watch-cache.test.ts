@@ -120,6 +120,17 @@ describe('the watch cache', () => {
     assert.equal(cache.list().length, 1);
   });
 
+  test("takes only its first list from the server's cache if it has a label selector", async () => {
+    const { fake, start } = await begin({ labelSelector: 'cluster' });
+    const { waitFor } = await start();
+    fake.inject.expireWatches();
+    await waitFor('listed', 2);
+    assert.deepEqual(
+      lists(fake).map(({ query }) => query.get('resourceVersion')),
+      ['0', null],
+    );
+  });
+
   test('indexes objects by cluster, and updates the index when the key changes', async () => {
     const { put, start } = await begin({ index: (object) => object.metadata.labels?.cluster });
     put('a', '1', { cluster: 'x' });

@@ -98,6 +98,7 @@ export const trimObject = <T extends KubeObject>({ trim }: Watched<T>, object: S
 
 const listAll = async <T extends KubeObject>(
   watch: Watch<T>,
+  resourceVersion?: string,
 ): Promise<{ items: Stored<T>[]; resourceVersion: string }> => {
   const { options, report } = watch;
   watch.lastActivity = watch.clock.elapsed();
@@ -105,6 +106,7 @@ const listAll = async <T extends KubeObject>(
     namespace: options.namespace,
     labelSelector: options.labelSelector,
     fieldSelector: options.fieldSelector,
+    resourceVersion,
     trim: (item) => trimObject(options, item),
     // Per page, because a busy server can be slow to return a page of Pods.
     deadlineMs: 30_000,
@@ -210,7 +212,11 @@ export const listAndWatch = async <T extends KubeObject>(watch: Watch<T>): Promi
   while (!stopping.aborted) {
     try {
       if (watch.from === undefined) {
-        const { items, resourceVersion } = await listAll(watch);
+        // To fill one page of a selected list, the API server may read every Pod from its etcd, which in a large cluster
+        // could time out at each start. Its cache answers at once, but without pages, so it suits only these short
+        // lists. After a 410 the list must be consistent, because that cache may be as stale as the rejected version.
+        const fromCache = !watch.synced && watch.options.labelSelector !== undefined;
+        const { items, resourceVersion } = await listAll(watch, fromCache ? '0' : undefined);
         watch.unconfirmed = undefined;
         watch.store.replace(items, BigInt(resourceVersion));
         watch.from = resourceVersion;
