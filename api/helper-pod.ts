@@ -3,6 +3,7 @@
  * cluster, reserve a volume or run etcdctl. They inherit from the members whatever a namespace may demand of a Pod.
  */
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
+import { equalJson } from './equal-json.ts';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
 import { GROUP, NON_ROOT_ID } from './names.ts';
 import { omitUndefined } from './omit-undefined.ts';
@@ -54,6 +55,25 @@ export const inheritedSpec = ({ spec }: EtcdMemberTemplate): SharedSpec => {
   return { ...shared, ...(nodeAffinity === undefined ? {} : { affinity: { nodeAffinity } }) };
 };
 
+/** Removes the members' node selector or node affinity, unless a `HelperPod` patch has changed it. */
+export const withoutInherited = <T extends HelperSource>(
+  source: T,
+  fields: readonly ('nodeSelector' | 'affinity')[],
+): T => {
+  const { template, helperTemplate } = source;
+  const inherited = inheritedSpec(template);
+  const omit = <Spec extends SharedSpec>(spec: Spec, omitted: readonly string[]): Spec =>
+    Object.fromEntries(Object.entries(spec).filter(([field]) => !omitted.includes(field))) as Spec;
+  if (helperTemplate !== undefined) {
+    const unchanged = fields.filter((field) => equalJson(helperTemplate.spec[field], inherited[field]));
+    return { ...source, helperTemplate: { ...helperTemplate, spec: omit(helperTemplate.spec, unchanged) } };
+  }
+  // The members' anti-affinity stays, because it determines which labels are inherited.
+  const { nodeAffinity: _, ...affinity } = template.spec.affinity ?? {};
+  const spec = omit(template.spec, fields);
+  return { ...source, template: { ...template, spec: fields.includes('affinity') ? { ...spec, affinity } : spec } };
+};
+
 const RESTRICTED_POD: NonNullable<PodSpec['securityContext']> = {
   runAsNonRoot: true,
   runAsUser: NON_ROOT_ID,
@@ -74,6 +94,14 @@ const filterMap = (map: StringMap | undefined, keep: (key: string, value: string
 
 const isOperatorKey = (key: string): boolean => key.startsWith(`${GROUP}/`);
 
+const isOff = (value: string): boolean => value === 'false' || value === 'disabled';
+
+/**
+ * Whether a label or annotation such as `sidecar.istio.io/inject` asks for a sidecar. A mesh redirects traffic before
+ * its proxy starts, which leaves the init containers that download a snapshot without a network.
+ */
+const isInjection = (key: string, value: string): boolean => /\/(?:[a-z]+-)*inject$/.test(key) && !isOff(value);
+
 const MEMBER_LABELS = ['app.kubernetes.io/name', 'app.kubernetes.io/instance'];
 
 /**
@@ -81,7 +109,10 @@ const MEMBER_LABELS = ['app.kubernetes.io/name', 'app.kubernetes.io/instance'];
  * It would then count as a member, and could not run on any node that has one.
  */
 const inheritedLabels = ({ metadata, spec }: EtcdMemberTemplate, own: StringMap): StringMap => {
-  const labels = filterMap(metadata.labels, (key) => !isOperatorKey(key) && !MEMBER_LABELS.includes(key));
+  const labels = filterMap(
+    metadata.labels,
+    (key, value) => !isOperatorKey(key) && !MEMBER_LABELS.includes(key) && !isInjection(key, value),
+  );
   const {
     requiredDuringSchedulingIgnoredDuringExecution: required = [],
     preferredDuringSchedulingIgnoredDuringExecution: preferred = [],
@@ -121,7 +152,8 @@ const inheritedAnnotations = ({ metadata }: EtcdMemberTemplate, hasServiceAccoun
     (key, value) =>
       !isOperatorKey(key) &&
       !MEMBER_ANNOTATIONS.some((pattern) => pattern.test(key)) &&
-      (!hasServiceAccount || value === 'false' || value === 'disabled'),
+      !isInjection(key, value) &&
+      (!hasServiceAccount || isOff(value)),
   );
 
 export type HelperPodOptions = {
@@ -148,7 +180,13 @@ const sharedSpec = (source: HelperSource, { forMember, spec }: HelperPodOptions)
     );
   // The kubelet would reject a Pod that is bound to a node that these exclude.
   if (spec.nodeName !== undefined) return without('nodeSelector', 'affinity');
-  if (forMember === undefined) return shared;
+  if (forMember === undefined) {
+    // The default user owns the snapshots on a store's volume, and NFS, for example, ignores `fsGroup`.
+    const mountsStore = spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined) === true;
+    return mountsStore && source.helperTemplate === undefined
+      ? { ...without('hostUsers'), securityContext: RESTRICTED_POD }
+      : shared;
+  }
   return {
     ...without(...MEMBER_FIELDS, 'affinity'),
     ...pick(source.template.spec, MEMBER_FIELDS),

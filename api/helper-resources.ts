@@ -1,6 +1,6 @@
 /**
- * The compute resources of containers in helper Pods. The defaults are the members' values scaled down, so that a
- * ResourceQuota on limits or a LimitRange that admits the members also admits these Pods.
+ * The compute resources of containers in helper Pods. Their requests are small, so that they fit on a full node and in
+ * a tight quota. Their limits follow the members', because a ResourceQuota or LimitRange may demand or cap them.
  */
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import type { HelperSource } from './helper-pod.ts';
@@ -8,55 +8,33 @@ import { CONTAINER } from './names.ts';
 import { omitUndefined } from './omit-undefined.ts';
 import { compare, quantityToNumber } from './quantity.ts';
 
-type Amounts = { readonly request: number; readonly limit?: number };
+/** Raising one of these can stop backups or restores that work today. */
+const REQUESTS = {
+  snapshot: { cpu: '50m', memory: '128Mi' },
+  /** The agent in a restore test or a download. */
+  fetch: { cpu: '50m', memory: '96Mi' },
+  seed: { cpu: '50m', memory: '64Mi' },
+  proofEtcd: { cpu: '100m', memory: '128Mi' },
+  etcdctl: { cpu: '10m', memory: '32Mi' },
+} as const;
 
 const MIB = 2 ** 20;
-
-/** The members' default requests. Less might be below the minimum of a LimitRange. */
-const REQUEST = { millicores: 100, mebibytes: 128 };
-/** The largest CPU request. Members with more have their request and limit scaled down by the same factor. */
+/** Ten times the agent's request. More might exceed a LimitRange's `maxLimitRequestRatio` or a quota on limits. */
 const MAX_MILLICORES = 500;
 /** The agent peaks at about 170 MiB for any database size, because of buffers awaiting garbage collection. */
 const AGENT_LIMIT_MIB = { min: 256, max: 512 };
-/** The ratio of memory limit to request up to which a temporary etcd requests less than a member. */
-const ETCD_MEMORY_RATIO = 4;
 
-const memberResources = (source: HelperSource | undefined): ResourceRequirements =>
-  source?.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources ?? {};
+const memberLimits = (source: HelperSource | undefined): NonNullable<ResourceRequirements['limits']> =>
+  source?.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits ?? {};
 
-/** The members' request and limit in multiples of `unit`. Undefined without a limit. */
-const limited = (source: HelperSource | undefined, name: string, unit: number): Required<Amounts> | undefined => {
-  const { requests, limits } = memberResources(source);
-  const limit = quantityToNumber(limits?.[name] ?? '');
-  if (limit === undefined || limit === 0) return undefined;
-  // Kubernetes defaults a request to its limit.
-  const request = quantityToNumber(requests?.[name] ?? '') ?? limit;
-  return { request: request / unit, limit: limit / unit };
+/** The members' limit in cores or bytes, and 0 if they have none. */
+const memberLimit = (source: HelperSource | undefined, name: 'cpu' | 'memory'): number =>
+  quantityToNumber(memberLimits(source)[name] ?? '') ?? 0;
+
+const cpuLimit = (source: HelperSource | undefined, max = MAX_MILLICORES): { readonly cpu?: string } => {
+  const millicores = Math.round(memberLimit(source, 'cpu') * 1_000);
+  return millicores === 0 ? {} : { cpu: `${Math.min(max, millicores)}m` };
 };
-
-const millicores = (source: HelperSource | undefined): Amounts => {
-  const member = limited(source, 'cpu', 0.001);
-  if (member === undefined) return { request: REQUEST.millicores };
-  const [request, limit] = [Math.round(member.request), Math.round(member.limit)];
-  return request <= MAX_MILLICORES
-    ? { request, limit }
-    : { request: MAX_MILLICORES, limit: Math.floor((limit * MAX_MILLICORES) / request) };
-};
-
-const agentMebibytes = (source: HelperSource | undefined): Amounts => {
-  const member = limited(source, 'memory', MIB);
-  if (member === undefined) return { request: REQUEST.mebibytes, limit: AGENT_LIMIT_MIB.max };
-  const limit = Math.max(AGENT_LIMIT_MIB.min, Math.min(AGENT_LIMIT_MIB.max, Math.floor(member.limit)));
-  return { request: Math.max(REQUEST.mebibytes, Math.ceil((limit * member.request) / member.limit)), limit };
-};
-
-const toRequirements = (cpu: Amounts, memory: Amounts): ResourceRequirements => ({
-  requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
-  limits: {
-    ...(cpu.limit === undefined ? {} : { cpu: `${cpu.limit}m` }),
-    ...(memory.limit === undefined ? {} : { memory: `${memory.limit}Mi` }),
-  },
-});
 
 /** The API server rejects a request above its limit, so the value that is not in `fixed` is adjusted. */
 const override = (base: ResourceRequirements, fixed: ResourceRequirements = {}): ResourceRequirements => {
@@ -74,18 +52,22 @@ const override = (base: ResourceRequirements, fixed: ResourceRequirements = {}):
 };
 
 /** For a container that runs the agent or etcdctl. */
-export const helperResources = (source: HelperSource | undefined): ResourceRequirements =>
-  override(toRequirements(millicores(source), agentMebibytes(source)), source?.helperPods?.resources);
+export const helperResources = (
+  source: HelperSource | undefined,
+  purpose: Exclude<keyof typeof REQUESTS, 'proofEtcd'>,
+): ResourceRequirements => {
+  const { min, max } = AGENT_LIMIT_MIB;
+  const member = Math.floor(memberLimit(source, 'memory') / MIB) || max;
+  // A cluster may be down until its seed Pod has finished.
+  const cpu = purpose === 'seed' ? cpuLimit(source, Number.POSITIVE_INFINITY) : cpuLimit(source);
+  const limits = { ...cpu, memory: `${Math.max(min, Math.min(max, member))}Mi` };
+  return override(override({ requests: REQUESTS[purpose] }, { limits }), source?.helperPods?.resources);
+};
 
-/**
- * For the etcd of a restore test. It needs as much memory for the data as a member, so it keeps the members' limit. It
- * requests less, because it has to fit next to them.
- */
+/** For the etcd of a restore test. It needs as much memory for the data as a member, so it keeps the members' limit. */
 export const proofEtcdResources = (source: HelperSource | undefined): ResourceRequirements => {
-  const member = limited(source, 'memory', MIB);
-  const share = member === undefined ? 0 : Math.ceil(Math.min(member.request, member.limit / ETCD_MEMORY_RATIO));
-  const defaults = toRequirements(millicores(source), { request: Math.max(REQUEST.mebibytes, share) });
+  const defaults = override({ requests: REQUESTS.proofEtcd }, { limits: cpuLimit(source) });
   const { requests = {}, limits: { memory: _, ...limits } = {} } = source?.helperPods?.resources ?? {};
-  const memory = memberResources(source).limits?.memory;
+  const { memory } = memberLimits(source);
   return override(defaults, { requests, limits: { ...limits, ...omitUndefined({ memory }) } });
 };

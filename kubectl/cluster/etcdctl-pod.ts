@@ -170,7 +170,7 @@ export const buildEtcdctlPod = (
       activeDeadlineSeconds: MAX_SECONDS,
       terminationGracePeriodSeconds: 0,
       ...omitUndefined({ nodeName: running.nodeName }),
-      containers: [{ ...buildContainer(target, env, image), resources: helperResources(source) }],
+      containers: [{ ...buildContainer(target, env, image), resources: helperResources(source, 'etcdctl') }],
       ...(target.tls ? { volumes: [tlsVolume(cluster, hasCertificate)] } : {}),
     },
   });

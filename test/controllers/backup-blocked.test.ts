@@ -128,3 +128,13 @@ test('a deleted EtcdCluster reports that its final snapshot is rejected, and kee
   await harness.advance(MINUTE);
   assert.equal(harness.clusterExists, false);
 });
+
+test('a snapshot that has been blocked for long is checked once a minute', async () => {
+  const harness = createBackupHarness(START);
+  reject(harness, 'Job');
+  harness.apply({});
+  await harness.advance(15 * MINUTE);
+  const before = harness.writes.length;
+  await harness.advance(10 * MINUTE);
+  assert.equal(harness.writes.length - before, 10);
+});

@@ -205,6 +205,8 @@ export const createBackupHarness = (start: string) => {
       takenAt: new Date(now).toISOString(),
     };
     const key = artifactKey(undefined, manifest);
+    const claim = job.spec?.template.spec?.volumes?.find((one) => one.persistentVolumeClaim)?.persistentVolumeClaim;
+    const uri = `${claim === undefined ? 's3://b' : `pvc://${claim.claimName}`}/${key}`;
     const report: AgentReport | ProofReport =
       proof && outcome.proof !== 'hangs'
         ? outcome.proof
@@ -212,7 +214,7 @@ export const createBackupHarness = (start: string) => {
           ? { done: false, reason: 'AccessDenied', message: 'no' }
           : outcome.snapshot === 'unreachable'
             ? { done: false, reason: 'Unreachable', message: 'no route' }
-            : { done: true, uri: `s3://b/${key}`, key, manifest };
+            : { done: true, uri, key, manifest };
     const container = proof ? 'compare' : 'snapshot';
     const exitCode = report.done ? 0 : report.reason === 'Unreachable' ? 1 : 3;
     const { sidecar } = namespace;

@@ -22,7 +22,7 @@ import { proofJob } from '../../runtime/core/snapshots/proof-job.ts';
 import { snapshotJob } from '../../runtime/core/snapshots/snapshot-job.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { createBackupHarness, MINUTE, NAMESPACE } from './backup-harness.ts';
+import { type BackupHarness, createBackupHarness, MINUTE, NAMESPACE } from './backup-harness.ts';
 
 const render = (spec: Partial<EtcdClusterSpec>, policies: readonly EtcdPolicy[] = []): EtcdMember => {
   const { desired } = reconcile({ claim: clusterSpec(spec), policies });
@@ -143,6 +143,19 @@ describe('every helper Pod', () => {
     }
   });
 
+  it('does not ask for a sidecar because the members do', () => {
+    const additionalMetadata = {
+      labels: { 'sidecar.istio.io/inject': 'true' },
+      annotations: { 'linkerd.io/inject': 'enabled', 'vault.hashicorp.com/agent-inject': 'true' },
+    };
+    const { all } = helpersOf(render({ additionalMetadata }));
+    const injected = all.filter(([, { metadata }]) => JSON.stringify(metadata).includes('inject'));
+    assert.deepEqual(
+      injected.map(([kind]) => kind),
+      ['placeholder'],
+    );
+  });
+
   it("has the members' priority only if a member waits for it", () => {
     const { all } = helpersOf(render({ priorityClassName: 'high' }));
     assert.deepEqual(
@@ -203,29 +216,40 @@ it("inherits nothing from another cluster's member, or from one of another opera
 describe('the resources of helper Pods', () => {
   const amount = (quantity: string | number | undefined): number => quantityToNumber(quantity ?? '') ?? Number.NaN;
 
+  it('have small requests, however large the members are', () => {
+    const { pods } = helpersOf(render({ resources: { limits: { cpu: '4', memory: '8Gi' } } }));
+    const requests = (pod: PodTemplateSpec, index = -1) =>
+      Object.values(containersOf(pod).at(index)?.resources?.requests ?? {}).join(' ');
+    assert.deepEqual(
+      [
+        requests(pods.snapshot),
+        requests(pods.proof),
+        requests(pods.proof, -2),
+        requests(pods.download),
+        requests(pods.restore),
+        requests(pods.etcdctl),
+      ],
+      ['50m 128Mi', '50m 96Mi', '100m 128Mi', '50m 96Mi', '50m 64Mi', '10m 32Mi'],
+    );
+    const cpuLimits = [pods.snapshot, pods.restore].map(({ spec }) => spec?.containers[0]?.resources?.limits?.cpu);
+    assert.deepEqual(cpuLimits, ['500m', '4000m']);
+  });
+
   for (const member of [
     { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '200m', memory: '256Mi' } },
     { requests: { cpu: '20m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } },
-    { requests: { cpu: '700m', memory: '300M' }, limits: { cpu: '3', memory: '400M' } },
-    { limits: { cpu: '4', memory: '8Gi' } },
+    { requests: { cpu: '10m', memory: '300M' }, limits: { cpu: '30m', memory: '400M' } },
+    { requests: { cpu: '4', memory: '8Gi' }, limits: { cpu: '4', memory: '8Gi' } },
   ]) {
-    it(`pass a quota on limits and a LimitRange that just admits ${JSON.stringify(member)}`, () => {
+    it(`pass a quota on limits and a LimitRange whose maximum just admits ${JSON.stringify(member)}`, () => {
       for (const [kind, pod] of helpersOf(render({ resources: member })).all) {
         for (const { name, resources: { limits = {}, requests = limits } = {} } of containersOf(pod)) {
-          for (const [resource, ordinaryMin] of [
-            ['cpu', '100m'],
-            ['memory', '128Mi'],
-          ] as const) {
-            const [max, requested] = [
-              amount(member.limits[resource]),
-              amount((member.requests ?? member.limits)[resource]),
-            ];
+          for (const resource of ['cpu', 'memory'] as const) {
             const [limit, request] = [amount(limits[resource]), amount(requests[resource])];
-            const isProofEtcd = kind === 'proof' && resource === 'memory' && limit === max;
-            const ratio = Math.max(max / requested, isProofEtcd ? 4 : 1);
-            const what = `${kind}/${name} ${resource}: ${request} to ${limit}`;
-            assert.ok(request >= Math.min(requested, amount(ordinaryMin)) && request <= limit && limit <= max, what);
-            assert.ok(limit / request <= ratio, what);
+            assert.ok(
+              request <= limit && limit <= amount(member.limits[resource]),
+              `${kind}/${name} ${resource}: ${request} to ${limit}`,
+            );
           }
         }
       }
@@ -289,4 +313,95 @@ it("the controller gives its Jobs the cluster's settings, and checks the reclaim
     );
     assert.equal(created[1]?.includes('"emptyDir"'), reclaimPolicy === 'Retain');
   }
+});
+
+describe("the controller's Jobs", () => {
+  const ZONE = 'topology.kubernetes.io/zone';
+  const inZone = (zone: string) => ({
+    nodeSelectorTerms: [{ matchExpressions: [{ key: ZONE, operator: 'In', values: [zone] }] }],
+  });
+  type Setup = (store: BackupHarness['store']) => void;
+
+  /** The Pods of a snapshot on the volume `backups`, and of its restore test. */
+  const podsOf = async ({ spec }: EtcdMember, setup: Setup = () => {}): Promise<PodTemplateSpec[]> => {
+    const harness = createBackupHarness('2026-11-30T08:10:00Z');
+    const { store } = harness;
+    const metadata = { name: 'demo-0', namespace: NAMESPACE, labels: { [LABELS.cluster]: 'demo' } };
+    store.put(resources.etcdmembers, { metadata, spec } as never);
+    store.put(resources.nodes, { metadata: { name: 'n1', labels: { [ZONE]: 'a', pool: 'etcd' } } });
+    store.put(resources.nodes, { metadata: { name: 'n2', labels: { [ZONE]: 'b', pool: 'other' } } });
+    setup(store);
+    const pods = new Map<unknown, PodTemplateSpec>();
+    harness.namespace.rejectPod = (pod) => void pods.set(pod.metadata?.labels?.['app.kubernetes.io/name'], pod);
+    harness.apply({ destination: { pvc: { claimName: 'backups' } }, proof: { every: 1 } });
+    await harness.advance(MINUTE);
+    assert.equal(pods.size, 2);
+    return [...pods.values()];
+  };
+  const boundIn =
+    (zone: string | undefined): Setup =>
+    (store) => {
+      store.put(resources.persistentvolumeclaims, {
+        metadata: { name: 'backups', namespace: NAMESPACE },
+        spec: { volumeName: 'pv' },
+      });
+      store.put(resources.persistentvolumes, {
+        metadata: { name: 'pv' },
+        spec: zone === undefined ? {} : { nodeAffinity: { required: inZone(zone) } },
+      });
+    };
+
+  for (const [what, setup, isKept] of [
+    ['is not bound yet', undefined, true],
+    ['can be mounted anywhere', boundIn(undefined), true],
+    ["is in the members' zone", boundIn('a'), true],
+    ['is in another zone', boundIn('b'), false],
+    ['is in a zone that has no node at present', boundIn('c'), false],
+  ] as const) {
+    it(`${isKept ? 'keep' : 'omit'} the members' placement if the store's volume ${what}`, async () => {
+      const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: inZone('a') } };
+      for (const placement of [{ nodeSelector: { pool: 'etcd' } }, { affinity }]) {
+        for (const { spec } of await podsOf(render(placement), setup))
+          assert.equal((spec?.nodeSelector ?? spec?.affinity) !== undefined, isKept);
+      }
+    });
+  }
+
+  it('keep a conflicting placement only if a HelperPod patch has set it', async () => {
+    for (const [path, expected] of [
+      ['/spec/nodeSelector', { pool: 'batch' }],
+      ['/metadata/labels', undefined],
+    ] as const) {
+      const patch = patching('HelperPod', { op: 'add', path, value: { pool: 'batch' } });
+      for (const { spec } of await podsOf(render({ nodeSelector: { pool: 'etcd' } }, [patch]), boundIn('b')))
+        assert.deepEqual(spec?.nodeSelector, expected);
+    }
+  });
+
+  it("run as the user that owns the files on the store's volume, unless a HelperPod patch applies", async () => {
+    const user = patching('EtcdMember', {
+      op: 'add',
+      path: '/spec/template/spec/securityContext/runAsUser',
+      value: 1000,
+    });
+    const helper = patching('HelperPod', { op: 'add', path: '/spec/securityContext/runAsUser', value: 1000 });
+    const users = async (...policies: EtcdPolicy[]) =>
+      (await podsOf(render({}, policies))).map(({ spec }) => spec?.securityContext?.runAsUser);
+    assert.deepEqual(await users(user), [65532, 65532]);
+    assert.deepEqual(await users(user, helper), [1000, 1000]);
+  });
+});
+
+it("a download from a volume ignores the members' node affinity, which may exclude that volume", () => {
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'pool', operator: 'Exists' }] }];
+  const { spec } = render({
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+  });
+  const stored = {
+    metadata: { name: 'nightly' },
+    spec: { clusterRef: { name: 'demo' }, destination: { pvc: { claimName: 'backups' } } },
+    status: { phase: 'Complete', revision: '7', artifact: { uri: 'pvc://backups/k.db' } },
+  } as EtcdSnapshot;
+  const pod = downloadPod(stored, 'download', { image: 'agent:1', nodeIdentity: false }, spec) ?? assert.fail();
+  assert.equal(pod.spec?.affinity, undefined);
 });

@@ -20,12 +20,12 @@ import { resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
 import { originalOf } from '../origin.ts';
+import { buildInheriting } from './inheritance.ts';
 import {
   CONFLICT_RETRY_MS,
   executeJobStep,
   getOwnedJob,
   jobState,
-  memberSpecOf,
   observeJob,
   type SnapshotContext,
   startJob,
@@ -208,7 +208,7 @@ export const reconcileProof = async (
       `EtcdSnapshot ${namespace}/${name} is Complete, but its status.artifact does not describe the stored snapshot`,
     );
   }
-  const job = proofJob({
+  const options = {
     namespace,
     name,
     uid,
@@ -219,11 +219,11 @@ export const reconcileProof = async (
     sha256: stored.sha256,
     sizeBytes: BigInt(sizeBytes),
     etcdVersion: stored.etcdVersion,
-    member: memberSpecOf(ctx, snapshot),
     storageClasses: (await ctx.kube.list(resources.storageclasses, { signal })).items,
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
-  });
+  };
+  const job = await buildInheriting(ctx, snapshot, (member) => proofJob({ ...options, member }), signal);
   const { requeueAfterMs, rejection } = await startJob(ctx, snapshot, job, signal);
   const rejected = rejection === undefined ? undefined : blockedProofStatus(observed, rejection);
   if (rejected !== undefined) await tryWrite(updateProofStatus(ctx, snapshot, rejected, signal));

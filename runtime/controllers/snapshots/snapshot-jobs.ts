@@ -1,17 +1,15 @@
 /** Job and status helpers shared by the snapshot and restore test reconcilers. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { helperSource } from '../../../api/helper-pod.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { named } from '../../core/cluster/rule.ts';
 import type { ObjectName } from '../../core/cluster/steps.ts';
 import type { JobStep, ObservedAgentJob } from '../../core/snapshots/observed-job.ts';
 import type { SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
 import { isKubeError, isRejection, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
+import { type Cache, type ControllerContext, FIELD_MANAGER } from '../context.ts';
 import {
   fetchSetupProblem,
   hasSidecar,
@@ -41,15 +39,6 @@ export type SnapshotContext = Pick<
 };
 
 export const snapshotKind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
-
-/** The spec from which the snapshot's Pods inherit their settings. Undefined if its cluster has no members. */
-export const memberSpecOf = (
-  { caches }: SnapshotContext,
-  { metadata, spec }: Stored<EtcdSnapshot>,
-): EtcdMemberSpec | undefined => {
-  const { name } = spec.clusterRef;
-  return helperSource(name, caches.members.byIndex(clusterKey({ namespace: metadata.namespace ?? '', name })));
-};
 
 /** Compares UIDs, because labels and names can be copied. */
 const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: string | undefined): boolean =>
@@ -196,6 +185,12 @@ export const writeStatus = (
 /** How often the controller checks whether the cause of a blocked Job is gone. */
 export const BLOCKED_RECHECK_MS = 10_000;
 
+/** Each check lists Pods and Events, and one cause can block the snapshots of a whole fleet for hours. */
+const blockedRecheckMs = ({ clock }: SnapshotContext, { status }: Stored<EtcdSnapshot>): number => {
+  const blockedMs = clock.now() - (milliseconds(status?.blockedSince) ?? clock.now());
+  return Math.min(6 * BLOCKED_RECHECK_MS, Math.max(BLOCKED_RECHECK_MS, Math.round(blockedMs / 10)));
+};
+
 /**
  * Creates the Job. If it exists but cannot start, it is replaced once its template is outdated, because the user may
  * have fixed the cause in the EtcdCluster or a policy and a Job's template is immutable.
@@ -209,7 +204,8 @@ export const startJob = async (
   const { namespace = '', name = '', annotations } = job.metadata ?? {};
   const hash = contentHash(job.spec?.template);
   const blocked = getOwnedJob(ctx, snapshot, name)?.metadata;
-  if (blocked?.annotations?.[ANNOTATIONS.jobTemplate] === hash) return { requeueAfterMs: BLOCKED_RECHECK_MS };
+  if (blocked?.annotations?.[ANNOTATIONS.jobTemplate] === hash)
+    return { requeueAfterMs: blockedRecheckMs(ctx, snapshot) };
   if (blocked !== undefined) {
     await executeJobStep(ctx, { namespace, name }, { do: 'DeleteJob', uid: blocked.uid }, signal);
     return { requeueAfterMs: 1_000 };
@@ -222,7 +218,7 @@ export const startJob = async (
     ctx.caches.jobs.observe(await ctx.kube.create(resources.jobs, hashed, { signal, fieldManager: FIELD_MANAGER }));
     return { requeueAfterMs: 0 };
   } catch (error) {
-    if (isRejection(error)) return { requeueAfterMs: BLOCKED_RECHECK_MS, rejection: error.message };
+    if (isRejection(error)) return { requeueAfterMs: blockedRecheckMs(ctx, snapshot), rejection: error.message };
     // The existing Job belongs to a deleted EtcdSnapshot and is about to be garbage collected.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
     return { requeueAfterMs: 1_000 };

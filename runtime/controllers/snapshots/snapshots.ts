@@ -30,6 +30,7 @@ import { clusterKey } from '../context.ts';
 import { containerStatus, hasSidecar, type OwnContainers, ownPhase } from '../observe/helper-pods.ts';
 import { isServing } from '../observe/pods.ts';
 import { originalOf, recordOrigin } from '../origin.ts';
+import { buildInheriting } from './inheritance.ts';
 import { reconcileProof } from './proofs.ts';
 import {
   CONFLICT_RETRY_MS,
@@ -37,7 +38,6 @@ import {
   getOwnedJob,
   jobState,
   listJobPods,
-  memberSpecOf,
   observeJob,
   type SnapshotContext,
   snapshotKind,
@@ -239,7 +239,7 @@ export const reconcileSnapshot = async (
   if (status !== undefined && !(await tryWrite(updateSnapshotStatus(ctx, snapshot, status, signal))))
     return CONFLICT_RETRY_MS;
   if (step.do !== 'CreateJob') return executeJobStep(ctx, { namespace, name: snapshotJobName(name) }, step, signal);
-  const job = snapshotJob({
+  const options = {
     namespace,
     name,
     uid: observed.uid,
@@ -250,10 +250,10 @@ export const reconcileSnapshot = async (
     clusterUID: step.clusterUID,
     access: step.access,
     ...scheduleOf(ctx, snapshot),
-    member: memberSpecOf(ctx, snapshot),
     agentImage: observed.agentImage ?? '',
     installation: ctx.installation,
-  });
+  };
+  const job = await buildInheriting(ctx, snapshot, (member) => snapshotJob({ ...options, member }), signal);
   const { requeueAfterMs, rejection } = await startJob(ctx, snapshot, job, signal);
   const rejected = rejection === undefined ? undefined : blockedStatus(observed, rejection);
   if (rejected !== undefined) await tryWrite(updateSnapshotStatus(ctx, snapshot, rejected, signal));

@@ -55,6 +55,13 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
   return isAllowed === false ? 'node affinity' : undefined;
 };
 
+const excludingTaint = (pod: PodSpec, { spec }: Node): Taint | undefined =>
+  spec?.taints?.find((one) => one.effect !== 'PreferNoSchedule' && !isTransient(one) && !isTolerated(pod, one));
+
+/** Whether the Pod's node selector, node affinity and tolerations allow this node. */
+export const mayRunOn = (pod: PodSpec, node: Node): boolean =>
+  excludingField(pod, node, () => true) === undefined && excludingTaint(pod, node) === undefined;
+
 /**
  * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an
  * autoscaler may add a node with other labels and taints, so only the zone and region are considered.
@@ -69,9 +76,7 @@ export const placementConflict = (pod: PodSpec, { nodes, isZonal, hasEmptyArea }
   const location = `is on node ${first.metadata?.name}`;
   const field = excludingField(pod, first, () => true);
   if (field !== undefined) return `${location}, which the ${field} of the Pod excludes`;
-  const taint = first.spec?.taints?.find(
-    (one) => one.effect !== 'PreferNoSchedule' && !isTransient(one) && !isTolerated(pod, one),
-  );
+  const taint = excludingTaint(pod, first);
   return taint === undefined ? undefined : `${location}, whose taint ${taint.key} the Pod does not tolerate`;
 };
 

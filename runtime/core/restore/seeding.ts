@@ -278,7 +278,7 @@ export const seedPod = (of: Seeding): Pod => {
   const name = incarnationName(member, token);
   const serviceAccountName = storeServiceAccount(of);
   const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version);
-  const { agent, server } = builders(of, helperResources(spec), trustedImage);
+  const { agent, server } = builders(of, helperResources(spec, 'seed'), trustedImage);
   const seedSteps =
     source.from === 'survivor'
       ? fromSurvivor(of, source, { agent, server })
@@ -340,7 +340,7 @@ export const memoryFill = (
   const work = { name: MEMORY_WORK_VOLUME, mountPath: MEMORY_WORK_DIR };
   const etcd = spec.template.spec.containers.find(({ name }) => name === CONTAINER);
   // Data written to the tmpfs counts towards the writing container's memory limit, so the agent gets etcd's limit.
-  const { agent, server } = builders(of, etcd?.resources ?? helperResources(spec));
+  const { agent, server } = builders(of, etcd?.resources ?? helperResources(spec, 'seed'));
   const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK_DIR, work);
   const to = `${DATA_MOUNT}/${incarnationName(member, token)}`;
   return {

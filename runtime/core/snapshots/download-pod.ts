@@ -4,7 +4,7 @@
  */
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { type HelperSource, helperPod } from '../../../api/helper-pod.ts';
+import { type HelperSource, helperPod, withoutInherited } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
@@ -41,13 +41,16 @@ export const downloadPod = (
   if (stored === undefined) return undefined;
   const store = storeAccess(stored.location, true, { nodeIdentity, storeProxy: snapshot.status?.storeProxy });
   const { namespace = '', uid = '' } = snapshot.metadata;
-  const { metadata, spec } = helperPod(member, {
+  // The plugin's user cannot read PersistentVolumes, so the volume is assumed to be outside the members' node affinity.
+  const source =
+    stored.location.kind === 'pvc' && member !== undefined ? withoutInherited(member, ['affinity']) : member;
+  const { metadata, spec } = helperPod(source, {
     labels: { 'app.kubernetes.io/name': 'etcd-download' },
     spec: {
       activeDeadlineSeconds: JOB_DEADLINE_SECONDS,
       terminationGracePeriodSeconds: 0,
       ...omitUndefined({ serviceAccountName: store.serviceAccountName }),
-      containers: [{ ...container(image, stored, store), resources: helperResources(member) }],
+      containers: [{ ...container(image, stored, store), resources: helperResources(member, 'fetch') }],
       volumes: [...store.volumes],
     },
   });

@@ -161,7 +161,7 @@ export const proofJob = (options: ProofJobOptions): Job => {
     name,
     image: options.agentImage,
     command: [...AGENT_COMMAND, step, '--work', WORK_DIR],
-    resources: helperResources(options.member),
+    resources: helperResources(options.member, 'fetch'),
     volumeMounts: [work],
   });
   const image =

@@ -127,7 +127,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
           command: [...AGENT_COMMAND, 'snapshot'],
           env,
           ports: [{ name: 'progress', containerPort: AGENT_PORT, protocol: 'TCP' }],
-          resources: helperResources(options.member),
+          resources: helperResources(options.member, 'snapshot'),
           ...(mounts.length === 0 ? {} : { volumeMounts: mounts }),
         },
       ],

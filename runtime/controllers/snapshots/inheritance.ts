@@ -1,0 +1,45 @@
+/** Builds a snapshot's Jobs with those settings of the members that leave the store within their reach. */
+import type { Job } from 'kubernetes-types/batch/v1.js';
+import type { PodSpec } from 'kubernetes-types/core/v1.js';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import { helperSource, withoutInherited } from '../../../api/helper-pod.ts';
+import { mayRunOn } from '../../core/pods/scheduling.ts';
+import { type Kube, resources, type Stored } from '../../ports/kube.ts';
+import { clusterKey } from '../context.ts';
+import { nodesOfVolume } from '../observe/nodes.ts';
+import type { SnapshotContext } from './snapshot-jobs.ts';
+
+/**
+ * Whether the Pod may run on an existing node that can mount the store's volume. A volume that is not bound yet is
+ * provisioned where the Pod runs, so that the members' nodes can mount it for a restore.
+ */
+const canMountStore = async (kube: Kube, namespace: string, pod: PodSpec, signal: AbortSignal): Promise<boolean> => {
+  const name = pod.volumes?.find((one) => one.persistentVolumeClaim !== undefined)?.persistentVolumeClaim?.claimName;
+  if (name === undefined || (pod.nodeSelector ?? pod.affinity) === undefined) return true;
+  const claim = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
+  const volume = claim?.spec?.volumeName ?? '';
+  if (volume === '') return true;
+  const found = await nodesOfVolume(kube, volume, signal);
+  return found.known && (found.value?.nodes.some((node) => mayRunOn(pod, node)) ?? true);
+};
+
+/** `build` gets the spec to inherit from, which is undefined if the cluster has no members. */
+export const buildInheriting = async (
+  { caches, kube }: SnapshotContext,
+  {
+    metadata: { namespace = '' },
+    spec: {
+      clusterRef: { name },
+    },
+  }: Stored<EtcdSnapshot>,
+  build: (member: EtcdMemberSpec | undefined) => Job,
+  signal: AbortSignal,
+): Promise<Job> => {
+  const member = helperSource(name, caches.members.byIndex(clusterKey({ namespace, name })));
+  const job = build(member);
+  const pod = job.spec?.template.spec;
+  return member === undefined || pod === undefined || (await canMountStore(kube, namespace, pod, signal))
+    ? job
+    : build(withoutInherited(member, ['nodeSelector', 'affinity']));
+};
