@@ -8,7 +8,15 @@ import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
 import { listSuccessors, type Refusal, type Successors, stepAfterRefusal } from '../core/successors.ts';
-import { isKubeError, isRejection, type Kube, type KubeObject, type Resource, resources } from '../ports/kube.ts';
+import {
+  isKubeError,
+  isRejection,
+  isWebhookDown,
+  type Kube,
+  type KubeObject,
+  type Resource,
+  resources,
+} from '../ports/kube.ts';
 import type { ControllerContext } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
 
@@ -50,7 +58,10 @@ export const checkAdmission = async (
   } catch (error) {
     // An RBAC error is not a rejection of the object: the plugin's user may lack a permission that the operator has.
     if (!isRejection(error) || /cannot (create|get) resource/.test(error.message)) throw error;
-    return { admitted, refusal: { reason: 'PodRefused', message: error.message } };
+    return {
+      admitted,
+      refusal: { reason: 'PodRefused', message: error.message, ...(isWebhookDown(error) ? { isTransient: true } : {}) },
+    };
   }
 };
 

@@ -32,7 +32,7 @@ export type Outcome =
   /** The step cannot run yet. Retry after `recheckMs`. */
   | { readonly was: 'early'; readonly recheckMs: number; readonly why: string }
   /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
-  | { readonly was: 'refused'; readonly cause: Cause };
+  | { readonly was: 'refused'; readonly cause: Cause; readonly isTransient?: boolean };
 
 export type StepContext = {
   readonly ctx: ControllerContext;

@@ -25,7 +25,12 @@ export type Successors = {
   readonly replaced: { readonly pods: readonly string[]; readonly volumes: readonly string[] };
 };
 
-export type Refusal = { readonly reason: Extract<Reason, 'PodRefused' | 'Unschedulable'>; readonly message: string };
+export type Refusal = {
+  readonly reason: Extract<Reason, 'PodRefused' | 'Unschedulable'>;
+  readonly message: string;
+  /** An admission webhook is down, which may end by itself. */
+  readonly isTransient?: boolean;
+};
 
 /** Placeholder for the token that the operation generates when it begins. */
 const FUTURE_TOKEN = '00000';
@@ -154,6 +159,10 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, { member }: Succes
       return { do: 'AskHuman', reason: 'RecoveryRefused', message };
     }
     case 'BeginCutOver':
+      if (refusal.isTransient === true) {
+        const message = `the restore has not stopped any member and continues once its Pod is admitted: ${refusal.message}`;
+        return { do: 'AskHuman', reason: refusal.reason, message };
+      }
       return refuseCutOver(s, refusal.reason, `the restored member could not start: ${refusal.message}`);
     default:
       return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(member, refusal) };

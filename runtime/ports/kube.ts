@@ -387,11 +387,10 @@ export const isKubeError = (error: unknown, ...reasons: KubeErrorReason[]): erro
 
 export const REJECTION_REASONS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
 
-/**
- * Whether the API server definitely did not store the object and will keep rejecting it until someone intervenes. This
- * includes an unavailable admission webhook that fails closed, which only its message distinguishes from other internal
- * errors.
- */
+/** An unavailable admission webhook that fails closed. Only its message distinguishes it from other internal errors. */
+export const isWebhookDown = (error: unknown): boolean =>
+  isKubeError(error, 'Unavailable') && error.message.includes('failed calling webhook');
+
+/** Whether the API server definitely did not store the object, and may keep rejecting it until someone intervenes. */
 export const isRejection = (error: unknown): error is KubeError =>
-  isKubeError(error, ...REJECTION_REASONS) ||
-  (isKubeError(error, 'Unavailable') && error.message.includes('failed calling webhook'));
+  isKubeError(error, ...REJECTION_REASONS) || isWebhookDown(error);

@@ -1,4 +1,4 @@
-/** An admission webhook that is down is reported like any other rejection. */
+/** An admission webhook that is down is reported, and the request is retried. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { KubeError } from '../../runtime/ports/kube.ts';
@@ -17,18 +17,26 @@ const isReported = (
   object: { readonly status?: { readonly conditions?: readonly { readonly message?: string }[] } } | undefined,
 ): boolean => object?.status?.conditions?.some(({ message = '' }) => message.includes(MESSAGE)) === true;
 
-it(
-  'reports a webhook that is down for the seed Pod of a restore',
-  withCluster({ replicas: 1 }, async (harness) => {
-    harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), 'pvc://backups/last.db');
-    failWebhookFor(harness, 'create pods');
-    harness.restore('back', 'last.db');
-    await harness.until(({ restores }) => isReported(restores[0]), 'the webhook is reported');
-    assert.equal(harness.restores[0]?.status?.phase, 'Failed');
-    await harness.settled();
-    await assertCanary(harness);
-  }),
-);
+for (const [what, call] of [
+  ['its seed Pod', 'create pods'],
+  ['the dry run of the restored member', 'dry-run pods'],
+] as const) {
+  it(
+    `a restore reports a webhook that is down for ${what}, and continues once it is back`,
+    withCluster({ replicas: 1 }, async (harness) => {
+      harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), 'pvc://backups/last.db');
+      failWebhookFor(harness, call);
+      harness.restore('back', 'last.db');
+      await harness.advance(60_000);
+      assert.ok(isReported(harness.restores[0]));
+      assert.equal(harness.restores[0]?.status?.phase, 'Verifying');
+      await assertCanary(harness);
+      harness.intercept(undefined);
+      await harness.until(({ restores }) => restores[0]?.status?.phase === 'Complete', 'the restore is complete');
+      await harness.settled();
+    }),
+  );
+}
 
 it(
   'reports a webhook that is down for a volume expansion',

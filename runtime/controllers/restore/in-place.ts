@@ -104,7 +104,7 @@ export const prepareRestore = duringRestore<'PrepareRestore'>(async (stepCtx, st
     beside: present === undefined ? [] : incarnationRefs({ member: member.name, token: present, spec }),
     source: { from: 'snapshot', location, opened: true, sha256 },
   });
-  if (outcome.was !== 'refused') return outcome;
+  if (outcome.was !== 'refused' || outcome.isTransient === true) return outcome;
   // A quota or policy rejected the Pod or volume. Fail the restore, so that the cluster's other work is not blocked
   // until a user fixes that.
   await patchQuorumStatus(stepCtx, {

@@ -5,7 +5,7 @@ import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';
 import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
-import { isRejection, resources } from '../../ports/kube.ts';
+import { isRejection, isWebhookDown, resources } from '../../ports/kube.ts';
 import { rootSecretName } from '../certificates/in-use-secrets.ts';
 import { createIfAbsent, DONE, type Outcome, reserveSlot, type StepContext } from '../writes.ts';
 
@@ -87,7 +87,11 @@ export const seed = async (stepCtx: StepContext, step: SeedOptions): Promise<Out
     await createIfAbsent(stepCtx, resources.pods, ctx.caches.pods, pod);
   } catch (error) {
     if (!isRejection(error)) throw error;
-    return { was: 'refused', cause: { reason: 'PodRefused', message: error.message } };
+    return {
+      was: 'refused',
+      cause: { reason: 'PodRefused', message: error.message },
+      isTransient: isWebhookDown(error),
+    };
   }
   return DONE;
 };

@@ -93,6 +93,10 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
       message: `node ${unavailable.seedNode}, on which ${of.uri} is being restored, is unavailable: unless it returns soon, the restore restarts on another node; the cluster is untouched`,
     };
   }
+  // A lasting rejection fails the restore, so this one is being retried.
+  const refused = quorum?.status.conditions?.find(({ reason }) => reason === 'PodRefused');
+  if (refused !== undefined && (seed === undefined || of.verified !== undefined))
+    return { phase: 'Verifying', reason: 'PodRefused', message: refused.message ?? '' };
   if (of.verified === undefined) {
     const problem = seed?.problem;
     return {
