@@ -76,7 +76,7 @@ const readVerifiedManifest = async (
     if (!(error instanceof ManifestUnreadable)) throw error;
     throw new PermanentError('SnapshotDamaged', `${store.uri(manifestKey(key))}: ${error.message}`);
   });
-  if (manifest.snapshotUID !== order.snapshotUID || manifest.sha256 !== order.sha256) {
+  if (!manifest.snapshotUID.startsWith(order.snapshotUID) || manifest.sha256 !== order.sha256) {
     throw new PermanentError(
       'SnapshotDamaged',
       `the manifest of ${store.uri(key)} was modified: it records SHA-256 ${manifest.sha256}, but the stored snapshot had ${order.sha256}`,

@@ -7,8 +7,8 @@ import { contentHash } from './template-hash.ts';
 
 type Request = KubeObject & { readonly spec: object; readonly status?: { readonly phase?: string } };
 
-/** Identifies what was requested. An exported object whose name or spec the user has edited is a new request. */
-const requestHash = ({ metadata, spec }: Request): string => contentHash([metadata?.name, spec]);
+/** Identifies what was requested. An exported object with another namespace, name or spec is a new request. */
+const requestHash = ({ metadata, spec }: Request): string => contentHash([metadata?.namespace, metadata?.name, spec]);
 
 const parseAnnotation = ({ metadata }: Request): Record<string, unknown> => {
   try {

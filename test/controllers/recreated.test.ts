@@ -4,14 +4,15 @@ import { describe, test } from 'node:test';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
+import { originalOf } from '../../runtime/controllers/origin.ts';
 import { restoreKind } from '../../runtime/controllers/restore/restores.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { VELERO_LABEL } from '../../runtime/core/cluster/recreated.ts';
 import { knownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
-import { KubeError, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
+import { KubeError, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
 import type { Store } from '../fakes/fake-kube-store.ts';
-import { type BackupHarness, createBackupHarness, MINUTE, NAMESPACE } from './backup-harness.ts';
+import { type BackupHarness, createBackupHarness, MINUTE } from './backup-harness.ts';
 import { withCluster } from './canary.ts';
 import { requestDefrag } from './defrag-scenarios.ts';
 import type { Harness } from './harness.ts';
@@ -83,13 +84,44 @@ describe('a recreated EtcdSnapshot', () => {
     harness.change(snapshotKind, name, { [ANNOTATIONS.prove]: 'again' });
     await harness.advance(1_000);
     const [request] = harness.jobs[0]?.spec?.template.spec?.initContainers?.[0]?.env ?? [];
-    assert.equal(JSON.parse(request?.value ?? '').snapshotUID, uid);
+    assert.equal(JSON.parse(request?.value ?? '').snapshotUID, uid?.slice(0, 8));
+  });
+
+  test('still names its stored snapshot after `kubectl replace` has removed the annotation', async () => {
+    const harness = await withSnapshot();
+    const [original = assert.fail()] = harness.snapshots;
+    await recreateFirst(harness);
+    harness.annotate(original.metadata.name, 'again');
+    await harness.advance(1_000);
+    const [request] = harness.jobs[0]?.spec?.template.spec?.initContainers?.[0]?.env ?? [];
+    assert.equal(JSON.parse(request?.value ?? '').snapshotUID, original.metadata.uid.slice(0, 8));
+    await recreateFirst(harness);
+    assert.deepEqual(knownSnapshot(harness.snapshots[0] ?? assert.fail()), knownSnapshot(original));
+  });
+
+  test("cannot be pointed at another namespace's snapshot in the same store", async () => {
+    const harness = await withSnapshot();
+    const uri = harness.snapshots[0]?.status?.artifact?.uri ?? assert.fail();
+    await recreateFirst(
+      harness,
+      withRecord((text) => text.replace('"takenAt"', '"namespace":"other","cluster":"theirs","takenAt"')),
+    );
+    assert.equal(harness.snapshots[0]?.status?.artifact?.uri, uri);
+  });
+
+  test('is no copy in another namespace, and has no result there', async () => {
+    const [{ metadata, spec } = assert.fail()] = (await withSnapshot()).snapshots;
+    const moved = { ...metadata, namespace: 'other', uid: 'new' };
+    assert.equal(originalOf({ metadata: moved, spec }), undefined);
+    assert.equal(originalOf({ metadata: { ...moved, labels: { [VELERO_LABEL]: 'r' } }, spec })?.isComplete, false);
   });
 
   for (const [what, edit] of Object.entries({
     "has only Velero's label": fromEarlierRelease,
     'had not completed': withRecord((text) => text.replace('"complete":true', '"complete":false')),
-    'points outside its destination': withRecord((text) => text.replace(NAMESPACE, '../other')),
+    'points outside its destination': withRecord((text) =>
+      text.replace(/"snapshotUID":"\w+"/, '"snapshotUID":"/../../x"'),
+    ),
     'has an invalid checksum': withRecord((text) => text.replace('aaaa', 'zzzz')),
   })) {
     test(`fails without running if it ${what}`, async () => {
@@ -163,6 +195,40 @@ describe('a recreated EtcdRestore', () => {
   }
 
   test(
+    'stays failed after `kubectl replace` has removed the annotation',
+    withCluster({ replicas: 1 }, async (harness) => {
+      store(harness);
+      harness.restore('back', KEY);
+      recreate(harness.store, restoreKind, harness.restores[0], fromEarlierRelease);
+      await untilFinished(harness);
+      harness.change(restoreKind, 'back', ({ metadata }) => Object.assign(metadata, { labels: {}, annotations: {} }));
+      await harness.advance(MINUTE);
+      assert.equal(outcome(harness.restores[0]), 'Failed Recreated');
+      assert.equal(harness.quorum?.status?.pastRestores, undefined);
+    }),
+  );
+
+  test(
+    'that an earlier release has begun is finished',
+    withCluster({ replicas: 1 }, async (harness) => {
+      store(harness);
+      // Without a seed Pod, the planner has to read the source again.
+      harness.intercept(({ what }, proceed) =>
+        what.startsWith('create pods')
+          ? Promise.reject(new KubeError('Unavailable', 'failed calling webhook'))
+          : proceed(),
+      );
+      harness.restore('back', KEY);
+      await harness.until(({ quorum }) => quorum?.status?.restoring !== undefined, 'the restore has begun');
+      harness.intercept(undefined);
+      harness.change(restoreKind, 'back', ({ metadata }) => Object.assign(metadata, fromEarlierRelease(metadata)));
+      await untilFinished(harness);
+      assert.equal(harness.restores[0]?.status?.phase, 'Complete');
+      await harness.settled();
+    }),
+  );
+
+  test(
     'that had completed stays complete',
     withCluster({ replicas: 1 }, async (harness) => {
       store(harness);
@@ -186,5 +252,32 @@ test(
     await harness.advance(MINUTE);
     assert.equal(outcome(harness.get(defragKind, 'once')), 'Complete Recreated');
     assert.equal(harness.get(defragKind, 'once')?.status?.members, undefined);
+  }),
+);
+
+test(
+  'a recovery that is confirmed in a restored EtcdCluster does not run',
+  withCluster({ replicas: 3 }, async (harness) => {
+    const clusterID = harness.quorum?.status?.clusterID;
+    harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), URI);
+    const [, ...lost] = harness.volumes;
+    const spec = { replicas: 3, storage: { retention: 'Retain' } };
+    harness.edit(spec);
+    await harness.settled();
+    harness.remove(resources.etcdclusters, 'demo');
+    await harness.until(({ quorum, members }) => quorum === undefined && members.length === 0, 'the cluster is gone');
+    // Only one volume comes back, so the cluster has no quorum, and the confirmation names its ID.
+    for (const { metadata } of lost) harness.remove(resources.persistentvolumeclaims, metadata.name);
+    const source = { pvc: { claimName: 'backups', subPath: KEY } };
+    harness.apply({ ...spec, recovery: { source, clusterID, acceptDataLoss: true } });
+    await harness.advance(10 * MINUTE);
+    assert.match(JSON.stringify(harness.quorum?.status?.conditions), /RecoveryRefused.*set before quorum was lost/);
+    assert.deepEqual([harness.quorum?.status?.clusterID, harness.quorum?.status?.operation], [clusterID, undefined]);
+
+    harness.edit({ recovery: null });
+    await harness.advance(MINUTE);
+    harness.edit({ recovery: { source, clusterID, acceptDataLoss: true } });
+    await harness.until(({ quorum }) => quorum?.status?.clusterID !== clusterID, 'a new confirmation is accepted');
+    await harness.settled();
   }),
 );

@@ -120,7 +120,9 @@ export const observedRestores = (
       phase: status?.phase,
       clusterID: spec.clusterID,
       source:
-        originalOf({ metadata, spec }) !== undefined
+        // A restore that an earlier release has begun continues, even if it has Velero's label.
+        originalOf({ metadata, spec }) !== undefined &&
+        caches.quorums.get(cluster.namespace, cluster.name)?.status?.restoring?.restoreUID !== metadata.uid
           ? RECREATED_SOURCE
           : resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
     }))

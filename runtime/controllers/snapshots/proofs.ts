@@ -16,10 +16,10 @@ import {
 } from '../../core/snapshots/proof-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
+import { artifactUID } from '../../core/store/manifest.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
-import { originalOf } from '../origin.ts';
 import { buildInheriting } from './inheritance.ts';
 import {
   CONFLICT_RETRY_MS,
@@ -213,7 +213,7 @@ export const reconcileProof = async (
     name,
     uid,
     cluster: snapshot.spec.clusterRef.name,
-    storedUID: originalOf(snapshot)?.uid,
+    storedUID: artifactUID(stored.uri),
     request: step.request,
     source: stored.location,
     sha256: stored.sha256,

@@ -156,6 +156,7 @@ const observeSnapshot = async (
   const observation = job !== undefined ? await observedJob(ctx, job, signal) : undefined;
   return {
     now: ctx.clock.now(),
+    namespace,
     name: metadata.name,
     uid: metadata.uid,
     generation: metadata.generation ?? 0,

@@ -23,6 +23,7 @@ import { agentJob } from './agent-job.ts';
 export type ProofRequest = {
   /** The location of the stored snapshot, with its exact key. */
   readonly source: StoreLocation;
+  /** The UID that the manifest must have, or its start. */
   readonly snapshotUID: string;
   /**
    * The SHA-256 from the EtcdSnapshot's status. The manifest alone is not enough, because it may have been replaced
@@ -81,7 +82,7 @@ export type ProofJobOptions = {
   readonly name: string;
   readonly uid: string;
   readonly cluster: string;
-  /** The UID in the manifest, if the EtcdSnapshot has been recreated since. */
+  /** The start of the UID in the manifest, which differs from `uid` if the EtcdSnapshot has been recreated. */
   readonly storedUID?: string | undefined;
   /** The value of the annotation that requested this restore test. */
   readonly request: string;

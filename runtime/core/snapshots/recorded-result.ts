@@ -1,7 +1,13 @@
 /** The result of an EtcdSnapshot as recorded in its origin annotation, from which a recreated copy gets its status. */
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Original } from '../cluster/recreated.ts';
-import { artifactKey, ManifestUnreadable, parseManifest, type SnapshotManifest } from '../store/manifest.ts';
+import {
+  artifactKey,
+  artifactUID,
+  ManifestUnreadable,
+  parseManifest,
+  type SnapshotManifest,
+} from '../store/manifest.ts';
 import { readLocation, storeOf } from '../store/stores.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
@@ -13,8 +19,7 @@ export const recordedResult = (status: EtcdSnapshotStatus): object | undefined =
   if (phase !== 'Complete' || artifact === undefined) return undefined;
   const { uri, sizeBytes, checksum, encryptionKeyID: keyID } = artifact;
   return {
-    // The key ends in NAMESPACE/CLUSTER/FILE, and a copy may be in another namespace.
-    namespace: uri.split('/').at(-3),
+    snapshotUID: artifactUID(uri),
     clusterID,
     member,
     memberID,
@@ -37,7 +42,6 @@ export type RecordedSnapshot = {
 };
 
 const isMatch = (pattern: RegExp, value: unknown): value is string => typeof value === 'string' && pattern.test(value);
-const isName = (value: unknown): value is string => isMatch(/^[a-z0-9-]{1,63}$/, value);
 const isTime = (value: unknown): value is string =>
   isMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?Z$/, value) && !Number.isNaN(Date.parse(value));
 
@@ -50,19 +54,20 @@ const readProof = (value: unknown): Proof | undefined => {
 
 /**
  * Returns undefined unless the record is valid. The location is derived rather than read, so a tenant who edits the
- * annotation cannot point it outside `spec.destination`. A restore verifies the stored data against the checksum.
+ * annotation cannot point it outside the cluster's own directory in `spec.destination`, whose credentials may be
+ * shared. A restore verifies the stored data against the checksum.
  */
 export const readRecordedResult = (
-  { uid, isComplete, result }: Original,
-  snapshot: string,
+  { isComplete, result }: Original,
+  { namespace, name: snapshot }: { readonly namespace: string; readonly name: string },
   { clusterRef, destination }: EtcdSnapshotSpec,
 ): RecordedSnapshot | undefined => {
   const fields = (result ?? {}) as Record<string, unknown>;
-  const { namespace, startTime, takenAt, proof } = fields;
+  const { snapshotUID, startTime, takenAt, proof } = fields;
   const location = readLocation(destination);
-  if (!isComplete || !isName(uid) || !isName(namespace) || !isTime(takenAt) || location.kind === 'unclear')
+  if (!isComplete || !isMatch(/^[a-z0-9-]{8}$/, snapshotUID) || !isTime(takenAt) || location.kind === 'unclear')
     return undefined;
-  const identity = { namespace, cluster: clusterRef.name, snapshot, snapshotUID: uid };
+  const identity = { namespace, cluster: clusterRef.name, snapshot, snapshotUID };
   try {
     const manifest = parseManifest(JSON.stringify({ ...fields, ...identity, format: 1, clusterUID: 'unknown' }));
     const { uri, key: prefix } = storeOf(location);

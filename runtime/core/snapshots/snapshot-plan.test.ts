@@ -42,6 +42,7 @@ const job = (change: Partial<ObservedJob> = {}): ObservedJob => ({
 });
 const observation = (change: Partial<SnapshotObserved> = {}): SnapshotObserved => ({
   now,
+  namespace: 'team-a',
   name: 'nightly',
   uid: 'u1',
   generation: 1,

@@ -72,6 +72,7 @@ export type ObservedCluster = {
 
 export type SnapshotObserved = {
   readonly now: Instant;
+  readonly namespace: string;
   readonly name: string;
   readonly uid: string;
   readonly generation: number;
@@ -216,7 +217,7 @@ const complete = (
 
 /** A copy refers to the snapshot that its original stored. Taking it again would put today's data under the old name. */
 const recreated = (observed: SnapshotObserved, original: Original): SnapshotDecision => {
-  const recorded = readRecordedResult(original, observed.name, observed.spec);
+  const recorded = readRecordedResult(original, observed, observed.spec);
   if (recorded === undefined) {
     const detail =
       'it has no record of a stored snapshot, but one that is in the store can be restored by its location';

@@ -69,6 +69,9 @@ export const artifactKey = (
   of: { readonly namespace: string; readonly cluster: string; readonly snapshot: string; readonly snapshotUID: string },
 ): string => `${artifactDirectory(prefix, of)}${of.snapshot}-${of.snapshotUID.slice(0, 8)}.db`;
 
+/** The start of the EtcdSnapshot's UID in a key or URI from {@link artifactKey}. */
+export const artifactUID = (key: string): string | undefined => /-([^/]{8})\.db$/.exec(key)?.[1];
+
 export const manifestText = (manifest: SnapshotManifest): string => `${JSON.stringify(manifest, undefined, 2)}\n`;
 
 type Check = (value: unknown) => boolean;
