@@ -16,8 +16,9 @@ const pauses = async (failure: Parameters<ReturnType<typeof retryStrategy>['refr
 };
 
 test('a temporary failure is retried for 15 to 20 seconds, whatever the jitter', async (t) => {
+  const { mock } = t.mock.method(Math, 'random');
   for (const random of [0, 0.999]) {
-    t.mock.method(Math, 'random', () => random);
+    mock.mockImplementation(() => random);
     const total = (await pauses({ errorType: 'TRANSIENT' })).reduce((sum, ms) => sum + ms);
     assert.ok(total >= 15_000 && total <= 20_000, String(total));
   }
