@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { API_VERSION } from '../../api/names.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { architecture } from '../../scripts/release/image-archive.ts';
 import { release } from '../../scripts/release/names.ts';
@@ -27,7 +28,12 @@ test('the single executable includes all commands, even lazily loaded ones', asy
   await writeFile(join(directory, 'config'), JSON.stringify(config));
   // A fake kubectl that echoes the input of a dry run.
   await writeFile(join(directory, 'kubectl'), '#!/bin/sh\ncat\n', { mode: 0o755 });
-  const etcdCluster = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
+  const etcdCluster = {
+    apiVersion: API_VERSION,
+    kind: 'EtcdCluster',
+    metadata: { name: 'new' },
+    spec: { version: '3.6.16' },
+  };
   await writeFile(join(directory, 'claim.json'), JSON.stringify(etcdCluster));
   const env = { HOME: directory, KUBECONFIG: join(directory, 'config'), PATH: `${directory}:/usr/bin:/bin` };
   const runPlugin = (...args: string[]): Promise<string> => run([binary, ...args], { cwd: directory, env });
