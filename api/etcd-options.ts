@@ -54,7 +54,7 @@ export const duration = (name: string, description: string) =>
       pattern: DURATION,
       description,
       'x-kubernetes-validations': [
-        { rule: `self.matches('${DURATION}')`, message: `spec.options.${name} must be a duration such as 5s or 1m30s` },
+        { rule: `self.matches('${DURATION}')`, message: `spec.options.${name} must be a duration; use 5s or 1m30s` },
       ],
     },
     expected: 'a duration such as 5s or 1m30s',

@@ -603,7 +603,7 @@ spec:
                         description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
                         x-kubernetes-validations:
                           - rule: type(self) != string || !self.endsWith('B')
-                            message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
+                            message: spec.resources.requests has a unit that ends with B; use a value such as 512Mi or 1Gi
                     limits:
                       type: object
                       maxProperties: 16
@@ -618,7 +618,7 @@ spec:
                         description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
                         x-kubernetes-validations:
                           - rule: type(self) != string || !self.endsWith('B')
-                            message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
+                            message: spec.resources.limits has a unit that ends with B; use a value such as 512Mi or 1Gi
                 helperPods:
                   type: object
                   description: >-
@@ -651,7 +651,7 @@ spec:
                             description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
                             x-kubernetes-validations:
                               - rule: type(self) != string || !self.endsWith('B')
-                                message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
+                                message: spec.helperPods.resources.requests has a unit that ends with B; use a value such as 512Mi or 1Gi
                         limits:
                           type: object
                           maxProperties: 16
@@ -664,7 +664,7 @@ spec:
                             description: A quantity such as 500m or 1Gi. Put a fraction such as "0.5" in quotes.
                             x-kubernetes-validations:
                               - rule: type(self) != string || !self.endsWith('B')
-                                message: a quantity has no B in its unit; use a value such as 512Mi or 1Gi
+                                message: spec.helperPods.resources.limits has a unit that ends with B; use a value such as 512Mi or 1Gi
                     proofVolume:
                       type: object
                       description: >-
@@ -1544,7 +1544,7 @@ spec:
                         to that minimum.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$')
-                          message: spec.options.watchProgressNotifyInterval must be a duration such as 5s or 1m30s
+                          message: spec.options.watchProgressNotifyInterval must be a duration; use 5s or 1m30s
                     tlsMinVersion:
                       type: string
                       enum:
@@ -2360,7 +2360,6 @@ spec:
                   description: Earliest expiry time of the certificates in use.
                 smallestVolumeSize:
                   type: string
-                  maxLength: 64
                   description: >-
                     Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can
                     lower spec.storage.size to this value to revert the expansion.

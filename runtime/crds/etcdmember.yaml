@@ -184,7 +184,7 @@ spec:
                         to that minimum.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$')
-                          message: spec.options.watchProgressNotifyInterval must be a duration such as 5s or 1m30s
+                          message: spec.options.watchProgressNotifyInterval must be a duration; use 5s or 1m30s
                     tlsMinVersion:
                       type: string
                       enum:

@@ -209,7 +209,7 @@ const invalidSpecs: [string, Spec, string, string][] = [
   ['a negative size', { storage: { size: -5 } }, 'spec.storage.size', 'spec.storage.size must be > 0'],
   ['a size that is not a quantity', { storage: { size: '1 GB' } }, 'spec.storage.size', 'should match'],
   ['a size in GB', { storage: { size: '8GB' } }, 'spec.storage.size', 'such as 8Gi or 8G, not 8GB'],
-  ['memory in GB', { resources: { limits: { memory: '1GB' } } }, 'spec.resources.limits[memory]', 'no B in its unit'],
+  ['memory in GB', { resources: { limits: { memory: '1GB' } } }, 'spec.resources.limits[memory]', 'ends with B'],
   ['an unknown medium', { storage: { medium: 'Disk' } }, 'spec.storage.medium', 'supported values: "", "Memory"'],
   [
     'an unknown retention',

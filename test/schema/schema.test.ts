@@ -118,6 +118,7 @@ describe('the XRD', () => {
       'policy',
       'readyMembers',
       'selector',
+      'smallestVolumeSize',
       'version',
       'voters',
     ]);
