@@ -113,6 +113,12 @@ describe('an existing cluster', () => {
     });
   });
 
+  test('gets a size that the user has lowered at once, so that a preview of a reverted expansion is right', () => {
+    const accepted = running(clusterSpec({ storage: { size: '2Gi' } }), memory('1Gi'));
+    const claim = clusterSpec({ storage: { size: '1Gi' } });
+    assert.equal(evaluatePolicies(input({ policies: [memory('1Gi')], claim, accepted })).spec?.storage?.size, '1Gi');
+  });
+
   test('is not told that a policy in mode Audit forbids what it only reports', () => {
     const audit = policy('strict', { mode: 'Audit', limits: { priorityClasses: [] } });
     const { compliance } = evaluatePolicies(

@@ -108,7 +108,10 @@ const preserveVolumes = (before: Accepted, after: Accepted): ResolvedSpec => {
   const { storageClassName, size = DEFAULT_VOLUME_SIZE } = resolveSpec(before).effective.spec.storage ?? {};
   const storage = effective.spec.storage ?? {};
   const { storageClassName: _, ...rest } = storage;
-  const isSmaller = compare(storage.size ?? DEFAULT_VOLUME_SIZE, size) < 0;
+  // The members step decides whether the user may lower the size, which is how an incomplete expansion is reverted.
+  const [written, wasWritten] = [after.claim.storage?.size, before.claim.storage?.size];
+  const isLoweredByUser = written !== undefined && wasWritten !== undefined && compare(written, wasWritten) < 0;
+  const isSmaller = !isLoweredByUser && compare(storage.size ?? DEFAULT_VOLUME_SIZE, size) < 0;
   const kept = { ...rest, ...omitUndefined({ storageClassName }), ...(isSmaller ? { size } : {}) };
   return equalJson(kept, storage)
     ? { accepted, effective }
