@@ -305,7 +305,7 @@ export const REASONS = {
   BackupPending: 'No snapshot has been taken yet. Wait; if this persists, check the Active condition.',
   BackupFailed: 'The last snapshot failed. Fix the cause in the message; the next snapshot is taken on schedule.',
   BackupBlocked:
-    'A scheduled snapshot cannot start, because an object was rejected or its Pod is not starting. Fix the cause in the message; the snapshot then starts automatically.',
+    'A scheduled snapshot cannot start, because an object was rejected or its Pod is not starting. Fix the cause in the message; the snapshot then starts automatically. For a LimitRange or ResourceQuota, set helperPods.resources.',
   BackupOverdue:
     'The last good snapshot is more than two schedule intervals old. Check the conditions of the EtcdCluster and its snapshots.',
   ProofRunning: 'The operator is testing the snapshot by restoring it into a temporary etcd. Wait for the result.',
@@ -318,7 +318,7 @@ export const REASONS = {
   ProofFailed:
     'A snapshot failed the last restore test; the message gives its name and the cause. The operator tests the next snapshot automatically. To test a different one: kubectl annotate etcdsnapshot NAME etcd-operator.cozystack.io/prove=now',
   ProofBlocked:
-    'The restore test was inconclusive. Fix the cause in the message, then annotate the EtcdSnapshot again or wait for the next snapshot.',
+    'The restore test cannot start or was inconclusive. Fix the cause in the message; for a LimitRange or ResourceQuota, set helperPods.resources. After an inconclusive test, annotate the EtcdSnapshot again or wait for the next snapshot.',
   ProofOverdue:
     "More than twice the configured number of snapshots have started since the last restore test. Check the snapshots' Proven condition and their Jobs.",
   StoreAccessDenied:

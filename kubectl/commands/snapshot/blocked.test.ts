@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { snapshotInfo } from './model.ts';
+import type { Page } from '../../util/terminal.ts';
+import { type SnapshotInfo, type SnapshotList, snapshotInfo } from './model.ts';
+import { snapshotsText } from './text.ts';
 
 test('lists a waiting restore test as a problem only if its Pod cannot start', () => {
   const conditions = [{ type: 'Proven', status: 'Unknown', reason: 'ProofWaiting', message: 'exceeded quota' }];
@@ -13,4 +15,17 @@ test('lists a waiting restore test as a problem only if its Pod cannot start', (
     } as EtcdSnapshot).problem;
   assert.equal(problem({}), undefined);
   assert.equal(problem({ blockedSince: '2026-11-30T12:00:00Z' })?.reason, 'ProofWaiting');
+});
+
+test('suggests no further snapshot or restore test while one is blocked', () => {
+  const text = (item: Partial<SnapshotInfo>): string => {
+    const items = [{ name: 'nightly', cluster: 'demo', encrypted: false, ...item }];
+    const list = { cluster: 'demo', at: '2026-11-30T12:00:00Z', items } as unknown as SnapshotList;
+    return snapshotsText({ width: 120 } as Page, list, (rest) => `kubectl ${rest}`);
+  };
+  const problem = { reason: 'ProofWaiting', message: 'exceeded quota' };
+  assert.match(text({ phase: 'Failed' }), /snapshot take/);
+  assert.doesNotMatch(text({ phase: 'Started', problem }), /snapshot take/);
+  assert.match(text({ phase: 'Complete' }), /snapshot prove/);
+  assert.doesNotMatch(text({ phase: 'Complete', problem }), /snapshot prove/);
 });

@@ -50,6 +50,7 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
   const isAll = cluster === undefined;
   const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'CREATED', 'REVISION', 'SIZE', 'RESTORE TEST'];
   const good = items.find(isUsable);
+  const isTaking = items.some(({ phase }) => phase === 'Pending' || phase === 'Started');
   return sections(
     table(
       page,
@@ -61,8 +62,8 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
     ),
     (list.retention ?? []).flatMap(retentionLines).flatMap((line) => labelled(page, '', [line], 'warn')),
     good === undefined
-      ? [`None of these snapshots is usable. ${take}`]
-      : good.proof === undefined
+      ? [`None of these snapshots is usable.${isTaking ? '' : ` ${take}`}`]
+      : good.proof === undefined && good.problem === undefined
         ? [`To check that the newest one can be restored: ${kubectl(`etcd snapshot prove ${good.name}`)}`]
         : [],
   );

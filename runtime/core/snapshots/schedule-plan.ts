@@ -247,7 +247,8 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
     return { ...worst, message: [worst.message, ...more].join('; also ') };
   }
   if (newest === undefined) {
-    return { status: 'Unknown', reason: 'BackupPending', message: 'no snapshot has been taken yet' };
+    const when = (observed.copies ?? []).length === 0 ? 'yet' : 'since its EtcdSnapshots were recreated';
+    return { status: 'Unknown', reason: 'BackupPending', message: `no snapshot has been taken ${when}` };
   }
   const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
