@@ -456,6 +456,10 @@ export interface EtcdSnapshotStatus {
    */
   storeProxy?: EtcdSnapshotStoreProxy;
   /**
+   * Whether an attempt has failed and the snapshot is being retried. The Ready condition has the error.
+   */
+  retrying?: boolean;
+  /**
    * Since when the Pod of the snapshot or its restore test cannot be created or started. The Ready or Proven condition has the cause.
    */
   blockedSince?: string;

@@ -219,6 +219,7 @@ spec:
                     url: {type: string, description: 'URL of the proxy, without credentials.'}
                     noProxy: {type: string, description: Comma-separated domains and CIDRs that are reached directly.}
                     secretName: {type: string, description: Secret with the username and password for the proxy.}
+                retrying: {type: boolean, description: 'Whether an attempt has failed and the snapshot is being retried. The Ready condition has the error.'}
                 blockedSince: {type: string, format: date-time, description: 'Since when the Pod of the snapshot or its restore test cannot be created or started. The Ready or Proven condition has the cause.'}
                 jobName: {type: string, description: The Job that takes the snapshot.}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}

@@ -17,6 +17,18 @@ test('lists a waiting restore test as a problem only if its Pod cannot start', (
   assert.equal(problem({ blockedSince: '2026-11-30T12:00:00Z' })?.reason, 'ProofWaiting');
 });
 
+test('lists a running snapshot as a problem only after a failed attempt', () => {
+  const conditions = [{ type: 'Ready', status: 'False', reason: 'SnapshotRunning', message: 'HTTP 500' }];
+  const problem = (status: object) =>
+    snapshotInfo({
+      metadata: { name: 'nightly' },
+      spec: { clusterRef: { name: 'demo' }, destination: {} },
+      status: { phase: 'Started', conditions, ...status },
+    } as EtcdSnapshot).problem;
+  assert.equal(problem({}), undefined);
+  assert.equal(problem({ retrying: true })?.message, 'HTTP 500');
+});
+
 test('suggests no further snapshot or restore test while one is blocked', () => {
   const text = (item: Partial<SnapshotInfo>): string => {
     const items = [{ name: 'nightly', cluster: 'demo', encrypted: false, ...item }];

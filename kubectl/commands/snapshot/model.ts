@@ -12,6 +12,7 @@ import type {
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { pluralize } from '../../../api/pluralize.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
@@ -67,7 +68,8 @@ const findCondition = ({ status }: EtcdSnapshot, type: string) =>
 const snapshotProblem = (snapshot: EtcdSnapshot): Cause | undefined => {
   const ready = findCondition(snapshot, 'Ready');
   const proven = findCondition(snapshot, 'Proven');
-  const bad = ready?.status === 'False' && ready.reason !== 'SnapshotRunning' ? ready : undefined;
+  const isOnTrack = ready?.reason === 'SnapshotRunning' && snapshot.status?.retrying !== true;
+  const bad = ready?.status === 'False' && !isOnTrack ? ready : undefined;
   const found = bad ?? (proven?.status === 'False' || snapshot.status?.blockedSince !== undefined ? proven : undefined);
   return found === undefined ? undefined : causeOf(found);
 };
@@ -218,7 +220,7 @@ export const proofProgress = (namespace: string, snapshot: EtcdSnapshot, request
     case 'Passed': {
       const took = Date.parse(proof.time) - Date.parse(proof.startTime ?? '');
       const long = Number.isNaN(took) ? '' : ` The restore test took ${duration(took)}.`;
-      const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} served ${proof.keys ?? '?'} keys at revision ${proof.revision ?? '?'}, matching the data that was backed up.${long}`;
+      const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} served ${proof.keys === undefined ? '? keys' : pluralize(Number(proof.keys), 'key')} at revision ${proof.revision ?? '?'}, matching the data that was backed up.${long}`;
       return buildTask(namespace, 'Done', says, snapshot);
     }
     case 'Failed':

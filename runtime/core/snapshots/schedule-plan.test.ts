@@ -173,6 +173,10 @@ describe('a schedule', () => {
     const late = healthAt('08:10:00');
     assert.deepEqual([late?.status, late?.reason], ['False', 'BackupPending']);
     assert.match(late?.message ?? '', /SnapshotJobWaiting: no Secret s3/);
+    const retrying = [{ ...stuck, status: { ...stuck.status, retrying: true } }];
+    assert.match(healthAt('08:09:00', { snapshots: retrying })?.message ?? '', /taken yet; .*no Secret s3/);
+    const copies = [{ name: 'old', uid: 'old', deleting: false }];
+    assert.match(healthAt('08:09:00', { copies })?.message ?? '', /since its EtcdSnapshots were recreated/);
     assert.equal(healthAt('08:30:00', { cluster: 'paused' })?.status, 'Unknown', 'a paused cluster needs none');
   });
 

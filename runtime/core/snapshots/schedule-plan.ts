@@ -248,7 +248,10 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
   }
   if (newest === undefined) {
     const when = (observed.copies ?? []).length === 0 ? 'yet' : 'since its EtcdSnapshots were recreated';
-    return { status: 'Unknown', reason: 'BackupPending', message: `no snapshot has been taken ${when}` };
+    const failing = observed.snapshots.find(({ status }) => status.retrying === true);
+    const cause = failing?.status.conditions?.find(({ type }) => type === 'Ready')?.message;
+    const detail = cause === undefined ? '' : `; ${failing?.name}: ${cause}`;
+    return { status: 'Unknown', reason: 'BackupPending', message: `no snapshot has been taken ${when}${detail}` };
   }
   const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {

@@ -184,6 +184,9 @@ describe('an EtcdSnapshot', () => {
       planSnapshot(observation({ job: again })).status?.conditions?.[0]?.message ?? '',
       /the previous attempt failed: no route/,
     );
+    const retrying = planSnapshot(observation({ job: again })).status ?? {};
+    assert.equal(retrying.retrying, true);
+    assert.equal(planSnapshot(observation({ job: job(), status: retrying })).status?.retrying, undefined);
     assert.equal(reasonOf(observation({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
   });
 

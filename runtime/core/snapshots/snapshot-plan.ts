@@ -138,7 +138,7 @@ const withCondition = (
   ready: ConditionValue,
   change: Partial<EtcdSnapshotStatus>,
 ): EtcdSnapshotStatus | undefined => {
-  const { blockedSince: _, ...before } = observed.status;
+  const { blockedSince: _, retrying: __, ...before } = observed.status;
   const next: EtcdSnapshotStatus = {
     ...before,
     ...change,
@@ -275,6 +275,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
       { status: 'False', reason: 'SnapshotRunning', message: `the snapshot is being taken${retried}` },
       {
         ...base,
+        ...(retried === '' ? {} : { retrying: true }),
         ...newProgress(observed, began),
       },
     ),
