@@ -9,7 +9,7 @@ import { assertMatchesTranscript, openTerminal, type Terminal } from './plugin/t
 
 const asEditor = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd status demo', /3 of 3 members, one can fail without losing quorum/);
-  await type('kubectl etcd ctl demo --write -- put /app/greeting hello', /^OK/);
+  await type('kubectl etcd ctl demo --write -- put /app/greeting hello', /^OK$/m);
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
   await type('kubectl etcd snapshot take demo first', /is complete/);
   await type('kubectl etcd snapshot prove first', /can be restored/);
@@ -43,7 +43,7 @@ const asAdministrator = async ({ type }: Terminal, ns: TestNamespace): Promise<v
   await type('kubectl etcd check', /installed correctly/);
   await type('kubectl etcd policy demo', /FIELD/);
   await type('kubectl etcd certs demo', /cert-manager/);
-  await type('kubectl etcd ctl demo --write -- del /app/greeting', /^1/);
+  await type('kubectl etcd ctl demo --write -- del /app/greeting', /^1$/m);
   await type('kubectl etcd restore demo first --yes', /demo is serving the restored data/);
   await ready(ns, 'demo', { deadlineMs: 240_000 });
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
