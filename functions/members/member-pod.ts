@@ -21,6 +21,7 @@ import {
   DEFAULT_IMAGE_REPOSITORY,
   LABELS,
   memberSelector,
+  NON_ROOT_ID,
   PEER_TLS_MOUNT,
   PEER_TLS_VOLUME,
   PORTS,
@@ -33,9 +34,6 @@ import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { resolveTls } from '../composing/transport-security.ts';
 
 const DEFAULT_RESOURCES: ResourceRequirements = { requests: { cpu: '100m', memory: '128Mi' } };
-
-/** The UID and GID that members run as and that own the files on their volumes. */
-const ETCD_ID = 65532;
 
 /**
  * The Pod template version for new clusters. Running clusters keep older versions, so never change what a version
@@ -89,9 +87,9 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
     terminationGracePeriodSeconds: 30,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: ETCD_ID,
-      runAsGroup: ETCD_ID,
-      fsGroup: ETCD_ID,
+      runAsUser: NON_ROOT_ID,
+      runAsGroup: NON_ROOT_ID,
+      fsGroup: NON_ROOT_ID,
       // Otherwise the kubelet would change the ownership of every file on each start, which delays the member.
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
