@@ -5,26 +5,23 @@ import type { Page } from '../../util/terminal.ts';
 import { type SnapshotInfo, type SnapshotList, snapshotInfo } from './model.ts';
 import { snapshotsText } from './text.ts';
 
+const problemOf = (status: object) =>
+  snapshotInfo({
+    metadata: { name: 'nightly' },
+    spec: { clusterRef: { name: 'demo' }, destination: {} },
+    status,
+  } as EtcdSnapshot).problem;
+
 test('lists a waiting restore test as a problem only if its Pod cannot start', () => {
   const conditions = [{ type: 'Proven', status: 'Unknown', reason: 'ProofWaiting', message: 'exceeded quota' }];
-  const problem = (status: object) =>
-    snapshotInfo({
-      metadata: { name: 'nightly' },
-      spec: { clusterRef: { name: 'demo' }, destination: {} },
-      status: { phase: 'Complete', conditions, ...status },
-    } as EtcdSnapshot).problem;
+  const problem = (status: object) => problemOf({ phase: 'Complete', conditions, ...status });
   assert.equal(problem({}), undefined);
   assert.equal(problem({ blockedSince: '2026-11-30T12:00:00Z' })?.reason, 'ProofWaiting');
 });
 
 test('lists a running snapshot as a problem only after a failed attempt', () => {
   const conditions = [{ type: 'Ready', status: 'False', reason: 'SnapshotRunning', message: 'HTTP 500' }];
-  const problem = (status: object) =>
-    snapshotInfo({
-      metadata: { name: 'nightly' },
-      spec: { clusterRef: { name: 'demo' }, destination: {} },
-      status: { phase: 'Started', conditions, ...status },
-    } as EtcdSnapshot).problem;
+  const problem = (status: object) => problemOf({ phase: 'Started', conditions, ...status });
   assert.equal(problem({}), undefined);
   assert.equal(problem({ retrying: true })?.message, 'HTTP 500');
 });
