@@ -362,6 +362,21 @@ export const REASONS = {
     'A snapshot failed the last restore test; the message gives its name and the cause. The operator tests the next snapshot automatically. To test a different one: kubectl annotate etcdsnapshot NAME etcd-operator.cozystack.io/prove=now',
   ProofBlocked:
     'The restore test cannot start or was inconclusive. Fix the cause in the message; for a LimitRange or ResourceQuota, set helperPods.resources. After an inconclusive test, annotate the EtcdSnapshot again or wait for the next snapshot.',
+  ArchivePending: 'The archiver is starting or is storing its first base snapshot. No action is needed.',
+  ArchiveLagging:
+    'Recent writes have not been archived, because the archiver is not running or cannot reach etcd or the store. Fix the cause in the message; the archiver then continues automatically.',
+  ArchiveGap:
+    'The archiver missed some revisions, and later ones cannot be restored until it has stored a new base snapshot. If this persists, fix the cause in the message.',
+  ArchiveDiverged:
+    "The cluster's history differs from the one archived under its cluster ID, so nothing is being archived. Use another prefix in the backup destination.",
+  ArchiveMaintenanceFailed:
+    'The archiver cannot take a base snapshot, merge segments or delete old data, so the archive keeps growing. Fix the cause in the message.',
+  ArchiveDamaged:
+    'An object of the archive is damaged or missing; the message names it. Restore to a target that does not depend on it, or from a snapshot.',
+  ArchiveDiffers:
+    'A restore from the archive gave different data than a snapshot at the same revision. The archiver takes a new base snapshot. Check the members for corruption.',
+  ArchiveTargetUnavailable:
+    'The archive does not contain the requested time or revision. Use one of the targets in the message.',
   ProofOverdue:
     "More than twice the configured number of snapshots have started since the last restore test. Check the snapshots' Proven condition and their Jobs.",
   StoreAccessDenied:
@@ -417,6 +432,7 @@ export type InformationalReason = Extract<
   | 'RestoreGivenUp'
   | 'SnapshotStored'
   | 'Scheduled'
+  | 'ArchivePending'
   | 'BackupFresh'
   | 'BackupNotConfigured'
   | 'ProofPassed'

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import { admissionPolicies } from '../functions/policy/admission.ts';
 import { apiReference } from './api-reference.ts';
+import { withArchive } from './archive-schema.ts';
 import { buildArgocdSettings } from './argocd-settings.ts';
 import { commandReference } from './command-reference.ts';
 import { conditionsReference } from './conditions-reference.ts';
@@ -23,7 +24,8 @@ const POLICY = 'runtime/crds/etcdpolicy.yaml';
 /** The expected content of every definition and generated file, keyed by its path in the repository. */
 export const renderGeneratedFiles = async (root: string): Promise<Map<string, string>> => {
   const files = await definitions(root);
-  for (const [path, text] of files) files.set(path, withFlagRules(path, withOptions(path, withStores(text))));
+  for (const [path, text] of files)
+    files.set(path, withFlagRules(path, withOptions(path, withStores(withArchive(text)))));
   const etcdCluster = parseKinds(files).find(({ kind }) => kind === 'EtcdCluster');
   const policy = files.get(POLICY);
   if (etcdCluster?.schema.properties?.spec === undefined || policy === undefined)

@@ -4,6 +4,7 @@
  *
  * To support another kind of store, add it to {@link KINDS} and follow the compiler errors.
  */
+import { archiveTarget } from './archive-schema.ts';
 import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
@@ -171,7 +172,7 @@ const storeSchema = (field: StoreField, orSnapshot: boolean): Schema => {
       ...(orSnapshot ? { snapshotRef } : {}),
       ...Object.fromEntries(Object.entries(KINDS).map(([kind, schema]) => [kind, schema(field)])),
       encryption: encryption(field),
-      ...(field.exact ? { skipHashCheck } : {}),
+      ...(field.exact ? { skipHashCheck, archive: archiveTarget(field.path) } : {}),
     },
   };
 };

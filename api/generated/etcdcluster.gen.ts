@@ -8,6 +8,10 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdClusterBackupConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
+ * Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.
+ */
+export type EtcdClusterBackupContinuousFlushInterval = '250ms' | '500ms' | '1s' | '2s' | '5s' | '10s' | '20s' | '30s';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdClusterBackupDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -154,6 +158,19 @@ export interface EtcdClusterBackupRetention {
    * Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
    */
   maxTotalSize?: string;
+}
+/**
+ * Continuous backup, which enables point-in-time recovery. An archiver Pod stores every write in the destination, along with base snapshots of its own. Set it to {} for the defaults.
+ */
+export interface EtcdClusterBackupContinuous {
+  /**
+   * Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.
+   */
+  flushInterval?: EtcdClusterBackupContinuousFlushInterval;
+  /**
+   * How far back a restore must be possible, in minutes, hours or days. Defaults to 7d.
+   */
+  keepFor?: string;
 }
 /**
  * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
@@ -317,6 +334,10 @@ export interface EtcdClusterBackup {
    */
   retention?: EtcdClusterBackupRetention;
   /**
+   * Continuous backup, which enables point-in-time recovery. An archiver Pod stores every write in the destination, along with base snapshots of its own. Set it to {} for the defaults.
+   */
+  continuous?: EtcdClusterBackupContinuous;
+  /**
    * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
    */
   proof?: EtcdClusterBackupProof;
@@ -416,6 +437,27 @@ export interface EtcdClusterBootstrapRestoreSourceEncryption {
   keySecretRef: EtcdClusterBootstrapRestoreSourceEncryptionKeySecretRef;
 }
 /**
+ * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+ */
+export interface EtcdClusterBootstrapRestoreSourceArchive {
+  /**
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   */
+  time?: string;
+  /**
+   * Restores the data as it was at this revision, in decimal and in quotes.
+   */
+  revision?: string;
+  /**
+   * Restores the last archived revision.
+   */
+  latest?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   */
+  clusterID?: string;
+}
+/**
  * Storage location for snapshots.
  */
 export interface EtcdClusterBootstrapRestoreSource {
@@ -435,6 +477,10 @@ export interface EtcdClusterBootstrapRestoreSource {
    * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
    */
   skipHashCheck?: boolean;
+  /**
+   * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+   */
+  archive?: EtcdClusterBootstrapRestoreSourceArchive;
 }
 /**
  * Initializes the cluster from a snapshot.
@@ -570,6 +616,27 @@ export interface EtcdClusterRecoverySourceEncryption {
   keySecretRef: EtcdClusterRecoverySourceEncryptionKeySecretRef;
 }
 /**
+ * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+ */
+export interface EtcdClusterRecoverySourceArchive {
+  /**
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   */
+  time?: string;
+  /**
+   * Restores the data as it was at this revision, in decimal and in quotes.
+   */
+  revision?: string;
+  /**
+   * Restores the last archived revision.
+   */
+  latest?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   */
+  clusterID?: string;
+}
+/**
  * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
  */
 export interface EtcdClusterRecoverySource {
@@ -589,6 +656,10 @@ export interface EtcdClusterRecoverySource {
    * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
    */
   skipHashCheck?: boolean;
+  /**
+   * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+   */
+  archive?: EtcdClusterRecoverySourceArchive;
 }
 /**
  * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
@@ -1580,9 +1651,79 @@ export interface EtcdClusterSpec {
   crossplane?: EtcdClusterCrossplane;
 }
 /**
+ * A range in which every revision can be restored.
+ */
+export interface EtcdClusterBackupsArchiveWindow {
+  /**
+   * First revision, in decimal.
+   */
+  fromRevision: string;
+  /**
+   * Last revision, in decimal.
+   */
+  toRevision: string;
+  /**
+   * Earliest time.
+   */
+  from: string;
+  /**
+   * Latest time.
+   */
+  to: string;
+}
+/**
+ * State of continuous backup when it was last observed. The archive may be further ahead.
+ */
+export interface EtcdClusterBackupsArchive {
+  /**
+   * Directory of the archive: s3://bucket/key or pvc://claim/path.
+   */
+  uri: string;
+  /**
+   * ID of the etcd cluster that is being archived.
+   */
+  clusterID: string;
+  /**
+   * Last stored revision, in decimal.
+   */
+  archivedRevision?: string;
+  /**
+   * Every write that was acknowledged before this time has been stored, except those in gaps.
+   */
+  archivedUntil?: string;
+  /**
+   * Age of archivedUntil when it was observed, rounded down. Unset if the archiver does not respond.
+   */
+  lagSeconds?: number;
+  /**
+   * The newest restorable windows, oldest first. Anything between two windows is a gap.
+   *
+   * Items: A range in which every revision can be restored.
+   */
+  windows?: EtcdClusterBackupsArchiveWindow[];
+  /**
+   * Size of this cluster ID's base snapshots and log.
+   */
+  sizeBytes?: number;
+  /**
+   * Revision up to which restore tests have read the log, in decimal.
+   */
+  testedRevision?: string;
+  /**
+   * Objects of the archive that failed verification. The windows do not rely on them.
+   *
+   * Items: File name of the object.
+   */
+  damaged?: string[];
+}
+/**
  * Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
  */
 export interface EtcdClusterBackups {
+  /**
+   * State of continuous backup when it was last observed. The archive may be further ahead.
+   */
+  archive?: EtcdClusterBackupsArchive;
   /**
    * Most recently started EtcdSnapshot.
    */

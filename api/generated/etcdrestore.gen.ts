@@ -140,6 +140,27 @@ export interface EtcdRestoreSourceEncryption {
   keySecretRef: EtcdRestoreSourceEncryptionKeySecretRef;
 }
 /**
+ * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+ */
+export interface EtcdRestoreSourceArchive {
+  /**
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   */
+  time?: string;
+  /**
+   * Restores the data as it was at this revision, in decimal and in quotes.
+   */
+  revision?: string;
+  /**
+   * Restores the last archived revision.
+   */
+  latest?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   */
+  clusterID?: string;
+}
+/**
  * The snapshot to restore.
  */
 export interface EtcdRestoreSource {
@@ -163,6 +184,10 @@ export interface EtcdRestoreSource {
    * Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.
    */
   skipHashCheck?: boolean;
+  /**
+   * Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
+   */
+  archive?: EtcdRestoreSourceArchive;
 }
 /**
  * The snapshot to restore, and your confirmation of the data loss.

@@ -7,6 +7,11 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdSnapshotScheduleConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
+ * Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.
+ */
+export type EtcdSnapshotScheduleContinuousFlushInterval =
+  '250ms' | '500ms' | '1s' | '2s' | '5s' | '10s' | '20s' | '30s';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdSnapshotScheduleDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -72,6 +77,19 @@ export interface EtcdSnapshotScheduleRetention {
    * Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
    */
   maxTotalSize?: string;
+}
+/**
+ * Continuous backup, which enables point-in-time recovery. An archiver Pod stores every write in the destination, along with base snapshots of its own. Set it to {} for the defaults.
+ */
+export interface EtcdSnapshotScheduleContinuous {
+  /**
+   * Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.
+   */
+  flushInterval?: EtcdSnapshotScheduleContinuousFlushInterval;
+  /**
+   * How far back a restore must be possible, in minutes, hours or days. Defaults to 7d.
+   */
+  keepFor?: string;
 }
 /**
  * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
@@ -239,6 +257,10 @@ export interface EtcdSnapshotScheduleSpec {
    */
   retention?: EtcdSnapshotScheduleRetention;
   /**
+   * Continuous backup, which enables point-in-time recovery. An archiver Pod stores every write in the destination, along with base snapshots of its own. Set it to {} for the defaults.
+   */
+  continuous?: EtcdSnapshotScheduleContinuous;
+  /**
    * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
    */
   proof?: EtcdSnapshotScheduleProof;
@@ -271,6 +293,72 @@ export interface EtcdSnapshotScheduleLastProof {
    * Finish time.
    */
   time: string;
+}
+/**
+ * A range in which every revision can be restored.
+ */
+export interface EtcdSnapshotScheduleArchiveWindow {
+  /**
+   * First revision, in decimal.
+   */
+  fromRevision: string;
+  /**
+   * Last revision, in decimal.
+   */
+  toRevision: string;
+  /**
+   * Earliest time.
+   */
+  from: string;
+  /**
+   * Latest time.
+   */
+  to: string;
+}
+/**
+ * State of continuous backup when it was last observed. The archive may be further ahead.
+ */
+export interface EtcdSnapshotScheduleArchive {
+  /**
+   * Directory of the archive: s3://bucket/key or pvc://claim/path.
+   */
+  uri: string;
+  /**
+   * ID of the etcd cluster that is being archived.
+   */
+  clusterID: string;
+  /**
+   * Last stored revision, in decimal.
+   */
+  archivedRevision?: string;
+  /**
+   * Every write that was acknowledged before this time has been stored, except those in gaps.
+   */
+  archivedUntil?: string;
+  /**
+   * Age of archivedUntil when it was observed, rounded down. Unset if the archiver does not respond.
+   */
+  lagSeconds?: number;
+  /**
+   * The newest restorable windows, oldest first. Anything between two windows is a gap.
+   *
+   * Items: A range in which every revision can be restored.
+   */
+  windows?: EtcdSnapshotScheduleArchiveWindow[];
+  /**
+   * Size of this cluster ID's base snapshots and log.
+   */
+  sizeBytes?: number;
+  /**
+   * Revision up to which restore tests have read the log, in decimal.
+   */
+  testedRevision?: string;
+  /**
+   * Objects of the archive that failed verification. The windows do not rely on them.
+   *
+   * Items: File name of the object.
+   */
+  damaged?: string[];
 }
 /**
  * Snapshots that remained after retention was last applied.
@@ -343,6 +431,10 @@ export interface EtcdSnapshotScheduleStatus {
    * The last restore test of one of the schedule's snapshots.
    */
   lastProof?: EtcdSnapshotScheduleLastProof;
+  /**
+   * State of continuous backup when it was last observed. The archive may be further ahead.
+   */
+  archive?: EtcdSnapshotScheduleArchive;
   /**
    * Snapshots that remained after retention was last applied.
    */

@@ -116,6 +116,12 @@ spec:
                             keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: "Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count."}
                             maxAge: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,8}(m|h|d)$', description: 'Maximum age of a snapshot, in minutes, hours or days, such as 90d.'}
                             maxTotalSize: {type: string, maxLength: 24, pattern: '^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$', description: 'Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.'}
+                        continuous:
+                          type: object
+                          description: Continuous backup, which enables point-in-time recovery. An archiver Pod stores every write in the destination, along with base snapshots of its own. Set it to {} for the defaults.
+                          properties:
+                            flushInterval: {type: string, enum: [250ms, 500ms, 1s, 2s, 5s, 10s, 20s, 30s], description: 'Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.'}
+                            keepFor: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,5}(m|h|d)$', description: 'How far back a restore must be possible, in minutes, hours or days. Defaults to 7d.'}
                         proof:
                           type: object
                           description: Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.

@@ -14,6 +14,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
+import type { ArchiveProofRequest } from '../store/archive.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
@@ -30,6 +31,7 @@ export type ProofRequest = {
    * together with the database.
    */
   readonly sha256: string;
+  readonly archive?: ArchiveProofRequest;
 };
 
 export const PROOF_REQUEST_ENV = 'ETCD_OPERATOR_PROOF';

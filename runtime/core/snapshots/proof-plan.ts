@@ -11,6 +11,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
+import type { ArchiveProofReport } from '../store/archive.ts';
 import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
@@ -29,6 +30,7 @@ export type ProofReport =
       readonly space?: Proof['space'];
       /** What could not be compared, and why. */
       readonly remark?: string;
+      readonly archive?: ArchiveProofReport;
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 

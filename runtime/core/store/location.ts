@@ -5,9 +5,10 @@ import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.t
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 
 /** The API fields. Their type also allows zero or several stores, which `readLocation` in `stores.ts` rejects. */
-export type StoreFields = EtcdSnapshotSpec['destination'] & Pick<EtcdRestoreSpec['source'], 'skipHashCheck'>;
+export type StoreFields = EtcdSnapshotSpec['destination'] &
+  Pick<EtcdRestoreSpec['source'], 'skipHashCheck' | 'archive'>;
 /** The fields that apply to every kind of store. */
-type CommonFields = Pick<StoreFields, 'encryption' | 'skipHashCheck'>;
+type CommonFields = Pick<StoreFields, 'encryption' | 'skipHashCheck' | 'archive'>;
 
 export type LocationOf<K extends StoreKind> = {
   [Kind in K]: { readonly kind: Kind } & Readonly<Stores[Kind] & CommonFields>;
