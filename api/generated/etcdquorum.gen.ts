@@ -61,9 +61,9 @@ export type EtcdQuorumPastRestoreOutcome = 'Complete' | 'Failed';
  */
 export type EtcdQuorumSurvivorSource = 'status' | 'metrics' | 'volume';
 /**
- * Whether it is a member or a stored snapshot.
+ * Whether it is a member, a stored snapshot or the continuous backup.
  */
-export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot';
+export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot' | 'Archive';
 /**
  * TrustingBoth: members restart to trust the old and the new CA. Announcing: clients get time to pick up both. Delivering: members receive the new certificate. DroppingOld: members restart to trust only the new CA.
  */
@@ -1129,15 +1129,32 @@ export interface EtcdQuorumSnapshot {
   uri: string;
 }
 /**
- * The survivor or stored snapshot with the highest revision during quorum loss, if any.
+ * The continuous backup of this cluster ID during quorum loss, as last observed. It may be further ahead.
+ */
+export interface EtcdQuorumArchive {
+  /**
+   * URI of the archive.
+   */
+  uri: string;
+  /**
+   * Last revision that is known to be restorable.
+   */
+  revision: string;
+  /**
+   * Latest time that is known to be restorable.
+   */
+  time: string;
+}
+/**
+ * The survivor, stored snapshot or archive with the highest revision during quorum loss, if any.
  */
 export interface EtcdQuorumFurthest {
   /**
-   * Whether it is a member or a stored snapshot.
+   * Whether it is a member, a stored snapshot or the continuous backup.
    */
   kind: EtcdQuorumFurthestKind;
   /**
-   * Name of the EtcdMember or EtcdSnapshot.
+   * Name of the EtcdMember or EtcdSnapshot, or URI of the archive.
    */
   name: string;
   /**
@@ -1433,7 +1450,7 @@ export interface EtcdQuorumConditionDetailRecoveryOption {
    */
   description: string;
   /**
-   * The line of YAML to add to the spec of the EtcdCluster. If neither survivor nor snapshot is set, it contains placeholders for you to fill in.
+   * The line of YAML to add to the spec of the EtcdCluster. If none of survivor, snapshot and archive is set, it contains placeholders for you to fill in.
    */
   spec: string;
   /**
@@ -1444,6 +1461,10 @@ export interface EtcdQuorumConditionDetailRecoveryOption {
    * The EtcdSnapshot to recover from.
    */
   snapshot?: string;
+  /**
+   * URI of the archive whose latest state is recovered.
+   */
+  archive?: string;
 }
 export interface EtcdQuorumConditionDetail {
   /**
@@ -1590,7 +1611,11 @@ export interface EtcdQuorumStatus {
    */
   snapshots?: EtcdQuorumSnapshot[];
   /**
-   * The survivor or stored snapshot with the highest revision during quorum loss, if any.
+   * The continuous backup of this cluster ID during quorum loss, as last observed. It may be further ahead.
+   */
+  archive?: EtcdQuorumArchive;
+  /**
+   * The survivor, stored snapshot or archive with the highest revision during quorum loss, if any.
    */
   furthest?: EtcdQuorumFurthest;
   /**

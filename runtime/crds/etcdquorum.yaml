@@ -562,13 +562,21 @@ spec:
                       revision: {type: string, description: The snapshot contains everything up to this revision.}
                       takenAt: {type: string, format: date-time, description: When the snapshot was taken. Later writes are not included.}
                       uri: {type: string, description: URI of the snapshot.}
+                archive:
+                  type: object
+                  description: The continuous backup of this cluster ID during quorum loss, as last observed. It may be further ahead.
+                  required: [uri, revision, time]
+                  properties:
+                    uri: {type: string, description: URI of the archive.}
+                    revision: {type: string, description: Last revision that is known to be restorable.}
+                    time: {type: string, format: date-time, description: Latest time that is known to be restorable.}
                 furthest:
                   type: object
-                  description: The survivor or stored snapshot with the highest revision during quorum loss, if any.
+                  description: The survivor, stored snapshot or archive with the highest revision during quorum loss, if any.
                   required: [kind, name, revision]
                   properties:
-                    kind: {type: string, enum: [Survivor, Snapshot], description: Whether it is a member or a stored snapshot.}
-                    name: {type: string, description: Name of the EtcdMember or EtcdSnapshot.}
+                    kind: {type: string, enum: [Survivor, Snapshot, Archive], description: 'Whether it is a member, a stored snapshot or the continuous backup.'}
+                    name: {type: string, description: 'Name of the EtcdMember or EtcdSnapshot, or URI of the archive.'}
                     revision: {type: string, description: Last revision of the member's data.}
                 recovered:
                   type: array
@@ -726,9 +734,10 @@ spec:
                           required: [description, spec]
                           properties:
                             description: {type: string, description: 'When to choose this option, and what it loses.'}
-                            spec: {type: string, description: 'The line of YAML to add to the spec of the EtcdCluster. If neither survivor nor snapshot is set, it contains placeholders for you to fill in.'}
+                            spec: {type: string, description: 'The line of YAML to add to the spec of the EtcdCluster. If none of survivor, snapshot and archive is set, it contains placeholders for you to fill in.'}
                             survivor: {type: string, description: The EtcdMember to recover from.}
                             snapshot: {type: string, description: The EtcdSnapshot to recover from.}
+                            archive: {type: string, description: URI of the archive whose latest state is recovered.}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:
                   type: array
