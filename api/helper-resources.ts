@@ -71,3 +71,17 @@ export const proofEtcdResources = (source: HelperSource | undefined): ResourceRe
   const { memory } = memberLimits(source);
   return override(defaults, { requests, limits: { ...limits, ...omitUndefined({ memory }) } });
 };
+
+/**
+ * For an agent that folds an archive into a snapshot. Like etcd, it keeps an index of all keys in memory, so it may use
+ * as much as a member, and has no memory limit if the members have none.
+ */
+export const foldResources = (source: HelperSource | undefined, purpose: 'fetch' | 'seed'): ResourceRequirements => {
+  const own = helperResources(source, purpose);
+  const { requests = {}, limits: { memory: ownLimit = '', ...limits } = {} } = own;
+  // Without a member, nothing shows that the namespace admits another limit.
+  if (source === undefined) return own;
+  const { memory } = memberLimits(source);
+  if (memory !== undefined && memberLimit(source, 'memory') <= (quantityToNumber(ownLimit) ?? 0)) return own;
+  return override({ requests }, { limits: { ...limits, ...omitUndefined({ memory }) } });
+};
