@@ -268,7 +268,7 @@ export const REASONS = {
   RecoveryBlocked:
     'The recovery is waiting for Pods on unreachable nodes. They belong either to the lost cluster, and could still accept writes, or to the recovery itself. Make sure that their nodes are powered off, then follow the instructions in the message.',
   SeedingFailed:
-    'The operator could not seed a volume from the survivor or snapshot, and will retry. The source is unmodified. See the message for the cause.',
+    'The operator could not seed a volume from the survivor, snapshot or archive, and will retry. The source is unmodified. See the message for the cause.',
   BudgetTaken:
     "An unrelated PodDisruptionBudget has this cluster's name, so the cluster has none. Delete it and recreate it under another name. The operator then creates one that preserves quorum during drains.",
   EtcdMemberMissing:

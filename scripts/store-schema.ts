@@ -76,7 +76,8 @@ const s3 = ({ path, exact }: StoreField): Schema => ({
           type: 'string',
           minLength: 1,
           maxLength: 512,
-          description: "Full object key, as shown in the EtcdSnapshot's status.artifact.uri.",
+          description:
+            "Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.",
         }
       : {
           type: 'string',
@@ -125,7 +126,8 @@ const pvc = ({ exact }: StoreField): Schema => ({
           type: 'string',
           minLength: 1,
           maxLength: 512,
-          description: "Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.",
+          description:
+            "Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.",
         }
       : { type: 'string', maxLength: 512, description: 'Directory on the volume under which snapshots are stored.' },
   },
@@ -137,7 +139,7 @@ const KINDS: Readonly<Record<string, (field: StoreField) => Schema>> = { s3, pvc
 const encryption = ({ exact }: StoreField): Schema => ({
   type: 'object',
   description: exact
-    ? 'Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.'
+    ? "Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination."
     : 'Encrypts the database before it leaves the Pod, in addition to any encryption by the store.',
   required: ['keySecretRef'],
   properties: {
@@ -157,16 +159,37 @@ const skipHashCheck: Schema = {
     "Accepts a copy of a member's member/snap/db, which lacks the hash that ends a snapshot. Damage to such a file can go undetected, and it lacks any writes that were only in the member's write-ahead log. A file that has a hash is still checked against it.",
 };
 
+type Validation = NonNullable<Schema['x-kubernetes-validations']>[number];
+
+const exactlyOne = ({ path, exact }: StoreField, choices: readonly string[]): Validation => {
+  const count = `[${choices.map((one) => `has(self.${one})`).join(', ')}].filter(given, given).size()`;
+  const demand = `${path} must have exactly one of ${choices.slice(0, -1).join(', ')} and ${choices.at(-1)}`;
+  const remedy = 'set one and remove any others';
+  if (!exact) return { rule: `${count} == 1`, message: `${demand}; ${remedy}` };
+  return path.endsWith('restore.source')
+    ? {
+        rule: `${count} == 1`,
+        message: `${demand}, even with archive, because a new cluster has no archive of its own; ${remedy}`,
+      }
+    : {
+        rule: `${count} == 1 || has(self.archive) && ${choices.map((one) => `!has(self.${one})`).join(' && ')}`,
+        message: `${demand}, or only archive for the cluster's own archive; ${remedy}`,
+      };
+};
+
+const notWithArchive = ({ path }: StoreField, name: string, isSet = `has(self.${name})`): Validation => ({
+  rule: `!(has(self.archive) && ${isSet})`,
+  message: `${path}.${name} applies only to snapshots; remove either it or archive`,
+});
+
 /** @param orSnapshot whether an EtcdSnapshot may be referenced instead of a store */
 const storeSchema = (field: StoreField, orSnapshot: boolean): Schema => {
-  const choices = [...(orSnapshot ? ['snapshotRef'] : []), ...Object.keys(KINDS)];
-  const list = `${choices.slice(0, -1).join(', ')} and ${choices.at(-1)}`;
+  const references = orSnapshot ? ['snapshotRef'] : [];
   return {
     'x-kubernetes-validations': [
-      {
-        rule: `[${choices.map((one) => `has(self.${one})`).join(', ')}].filter(given, given).size() == 1`,
-        message: `${field.path} must have exactly one of ${list}; set one and remove any others`,
-      },
+      exactlyOne(field, [...references, ...Object.keys(KINDS)]),
+      ...references.map((name) => notWithArchive(field, name)),
+      ...(field.exact ? [notWithArchive(field, 'skipHashCheck', 'has(self.skipHashCheck) && self.skipHashCheck')] : []),
     ],
     properties: {
       ...(orSnapshot ? { snapshotRef } : {}),

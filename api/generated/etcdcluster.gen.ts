@@ -377,7 +377,7 @@ export interface EtcdClusterBootstrapRestoreSourceS3 {
    */
   bucket: string;
   /**
-   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   key: string;
   /**
@@ -414,7 +414,7 @@ export interface EtcdClusterBootstrapRestoreSourcePvc {
    */
   claimName: string;
   /**
-   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   subPath: string;
 }
@@ -428,7 +428,7 @@ export interface EtcdClusterBootstrapRestoreSourceEncryptionKeySecretRef {
   name: string;
 }
 /**
- * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+ * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
  */
 export interface EtcdClusterBootstrapRestoreSourceEncryption {
   /**
@@ -470,7 +470,7 @@ export interface EtcdClusterBootstrapRestoreSource {
    */
   pvc?: EtcdClusterBootstrapRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+   * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
    */
   encryption?: EtcdClusterBootstrapRestoreSourceEncryption;
   /**
@@ -556,7 +556,7 @@ export interface EtcdClusterRecoverySourceS3 {
    */
   bucket: string;
   /**
-   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   key: string;
   /**
@@ -593,7 +593,7 @@ export interface EtcdClusterRecoverySourcePvc {
    */
   claimName: string;
   /**
-   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   subPath: string;
 }
@@ -607,7 +607,7 @@ export interface EtcdClusterRecoverySourceEncryptionKeySecretRef {
   name: string;
 }
 /**
- * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+ * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
  */
 export interface EtcdClusterRecoverySourceEncryption {
   /**
@@ -637,7 +637,7 @@ export interface EtcdClusterRecoverySourceArchive {
   clusterID?: string;
 }
 /**
- * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
+ * A target in an archive, or the location of a snapshot for which the namespace has no EtcdSnapshot.
  */
 export interface EtcdClusterRecoverySource {
   /**
@@ -649,7 +649,7 @@ export interface EtcdClusterRecoverySource {
    */
   pvc?: EtcdClusterRecoverySourcePvc;
   /**
-   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+   * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
    */
   encryption?: EtcdClusterRecoverySourceEncryption;
   /**
@@ -662,7 +662,7 @@ export interface EtcdClusterRecoverySource {
   archive?: EtcdClusterRecoverySourceArchive;
 }
 /**
- * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
+ * Confirms recovery from one surviving member, a snapshot or an archive after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
  */
 export interface EtcdClusterRecovery {
   /**
@@ -674,7 +674,7 @@ export interface EtcdClusterRecovery {
    */
   snapshot?: string;
   /**
-   * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
+   * A target in an archive, or the location of a snapshot for which the namespace has no EtcdSnapshot.
    */
   source?: EtcdClusterRecoverySource;
   /**
@@ -1544,7 +1544,7 @@ export interface EtcdClusterSpec {
    */
   takeover?: EtcdClusterTakeover;
   /**
-   * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
+   * Confirms recovery from one surviving member, a snapshot or an archive after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
    */
   recovery?: EtcdClusterRecovery;
   /**

@@ -121,7 +121,7 @@ export interface EtcdQuorumRestoreSourceS3 {
    */
   bucket: string;
   /**
-   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   key: string;
   /**
@@ -158,7 +158,7 @@ export interface EtcdQuorumRestoreSourcePvc {
    */
   claimName: string;
   /**
-   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   subPath: string;
 }
@@ -172,7 +172,7 @@ export interface EtcdQuorumRestoreSourceEncryptionKeySecretRef {
   name: string;
 }
 /**
- * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+ * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
  */
 export interface EtcdQuorumRestoreSourceEncryption {
   /**
@@ -214,7 +214,7 @@ export interface EtcdQuorumRestoreSource {
    */
   pvc?: EtcdQuorumRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+   * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
    */
   encryption?: EtcdQuorumRestoreSourceEncryption;
   /**
@@ -295,7 +295,7 @@ export interface EtcdQuorumRecoverySourceS3 {
    */
   bucket: string;
   /**
-   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   key: string;
   /**
@@ -332,7 +332,7 @@ export interface EtcdQuorumRecoverySourcePvc {
    */
   claimName: string;
   /**
-   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   subPath: string;
 }
@@ -346,7 +346,7 @@ export interface EtcdQuorumRecoverySourceEncryptionKeySecretRef {
   name: string;
 }
 /**
- * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+ * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
  */
 export interface EtcdQuorumRecoverySourceEncryption {
   /**
@@ -376,7 +376,7 @@ export interface EtcdQuorumRecoverySourceArchive {
   clusterID?: string;
 }
 /**
- * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
+ * A target in an archive, or the location of a snapshot for which the namespace has no EtcdSnapshot.
  */
 export interface EtcdQuorumRecoverySource {
   /**
@@ -388,7 +388,7 @@ export interface EtcdQuorumRecoverySource {
    */
   pvc?: EtcdQuorumRecoverySourcePvc;
   /**
-   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+   * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
    */
   encryption?: EtcdQuorumRecoverySourceEncryption;
   /**
@@ -413,7 +413,7 @@ export interface EtcdQuorumRecovery {
    */
   snapshot?: string;
   /**
-   * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
+   * A target in an archive, or the location of a snapshot for which the namespace has no EtcdSnapshot.
    */
   source?: EtcdQuorumRecoverySource;
   /**
@@ -833,7 +833,7 @@ export interface EtcdQuorumRestored {
    */
   at: string;
   /**
-   * Storage location for snapshots.
+   * URI of the snapshot, or of the archive and its target.
    */
   uri: string;
   /**
@@ -844,6 +844,10 @@ export interface EtcdQuorumRestored {
    * Revision of the snapshot according to its manifest, or 0 without a manifest.
    */
   revisionBefore: string;
+  /**
+   * Time as of which the data from an archive is complete. Unset for a snapshot.
+   */
+  time?: string;
   /**
    * Revision at which the restored cluster started.
    */
@@ -861,6 +865,10 @@ export interface EtcdQuorumRestoringVerified {
    * Last revision in the snapshot.
    */
   revision: string;
+  /**
+   * Time as of which the data from an archive is complete. Unset for a snapshot.
+   */
+  time?: string;
   /**
    * Number of keys in the snapshot.
    */
@@ -903,7 +911,7 @@ export interface EtcdQuorumRestoring {
    */
   restoreUID: string;
   /**
-   * Storage location for snapshots.
+   * URI of the snapshot, or of the archive and its target.
    */
   uri: string;
   /**
@@ -960,6 +968,10 @@ export interface EtcdQuorumPastRestoreVerified {
    */
   revision: string;
   /**
+   * Time as of which the data from an archive is complete. Unset for a snapshot.
+   */
+  time?: string;
+  /**
    * Number of keys in the snapshot.
    */
   keys: string;
@@ -998,7 +1010,7 @@ export interface EtcdQuorumPastRestore {
    */
   restoreUID: string;
   /**
-   * Storage location for snapshots.
+   * URI of the snapshot, or of the archive and its target.
    */
   uri: string;
   /**
@@ -1059,7 +1071,7 @@ export interface EtcdQuorumLossPriorConsent {
    */
   snapshot?: string;
   /**
-   * URI of the snapshot it refers to.
+   * URI of the snapshot or archive target it refers to. Only the target for the cluster's own archive.
    */
   uri?: string;
   /**
@@ -1205,7 +1217,7 @@ export interface EtcdQuorumRecovered {
    */
   etcdSnapshot?: string;
   /**
-   * URI of the snapshot that the cluster was recovered from.
+   * URI of the snapshot or archive target that the cluster was recovered from.
    */
   uri?: string;
   /**

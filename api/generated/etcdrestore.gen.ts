@@ -16,14 +16,14 @@ export type EtcdRestorePhase = 'Pending' | 'Verifying' | 'Switching' | 'Joining'
 export type EtcdRestoreConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdRestore replaces the data of a running EtcdCluster in the same namespace with a snapshot. The operator verifies the snapshot first, while the cluster keeps serving. The spec is immutable, so create a new EtcdRestore for each restore. Deleting it before the Joining phase cancels the restore and returns the cluster to its previous data. From Joining on, the restore cannot be undone, and deleting it deletes the volumes with the replaced data once all members are serving, unless storage.retention is Retain.
+ * EtcdRestore replaces the data of a running EtcdCluster in the same namespace with a snapshot, or with a point in time from a continuous backup. The operator verifies the data first, while the cluster keeps serving. The spec is immutable, so create a new EtcdRestore for each restore. Deleting it before the Joining phase cancels the restore and returns the cluster to its previous data. From Joining on, the restore cannot be undone, and deleting it deletes the volumes with the replaced data once all members are serving, unless storage.retention is Retain.
  */
 export interface EtcdRestore {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdRestore';
   metadata: ObjectMeta;
   /**
-   * The snapshot to restore, and your confirmation of the data loss.
+   * The snapshot or archive target to restore, and your confirmation of the data loss.
    */
   spec: EtcdRestoreSpec;
   /**
@@ -80,7 +80,7 @@ export interface EtcdRestoreSourceS3 {
    */
   bucket: string;
   /**
-   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   key: string;
   /**
@@ -117,7 +117,7 @@ export interface EtcdRestoreSourcePvc {
    */
   claimName: string;
   /**
-   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri. With archive, the archive's directory.
    */
   subPath: string;
 }
@@ -131,7 +131,7 @@ export interface EtcdRestoreSourceEncryptionKeySecretRef {
   name: string;
 }
 /**
- * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+ * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
  */
 export interface EtcdRestoreSourceEncryption {
   /**
@@ -161,7 +161,7 @@ export interface EtcdRestoreSourceArchive {
   clusterID?: string;
 }
 /**
- * The snapshot to restore.
+ * The snapshot or archive target to restore.
  */
 export interface EtcdRestoreSource {
   /**
@@ -177,7 +177,7 @@ export interface EtcdRestoreSource {
    */
   pvc?: EtcdRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
+   * Decrypts the snapshot or archive. Must be set if, and only if, it is encrypted. For the cluster's own archive, defaults to that of the backup destination.
    */
   encryption?: EtcdRestoreSourceEncryption;
   /**
@@ -190,7 +190,7 @@ export interface EtcdRestoreSource {
   archive?: EtcdRestoreSourceArchive;
 }
 /**
- * The snapshot to restore, and your confirmation of the data loss.
+ * The snapshot or archive target to restore, and your confirmation of the data loss.
  */
 export interface EtcdRestoreSpec {
   /**
@@ -206,7 +206,7 @@ export interface EtcdRestoreSpec {
    */
   acceptDataLoss: boolean;
   /**
-   * The snapshot to restore.
+   * The snapshot or archive target to restore.
    */
   source: EtcdRestoreSource;
 }
@@ -222,6 +222,10 @@ export interface EtcdRestoreVerified {
    * Last revision in the snapshot, in decimal.
    */
   revision: string;
+  /**
+   * Time as of which the data from an archive is complete. Unset for a snapshot.
+   */
+  time?: string;
   /**
    * Number of keys in the snapshot, in decimal.
    */
@@ -314,7 +318,7 @@ export interface EtcdRestoreStatus {
    */
   phase?: EtcdRestorePhase;
   /**
-   * URI of the snapshot: s3://bucket/key or pvc://claim/path.
+   * URI of the snapshot: s3://bucket/key or pvc://claim/path. For an archive, the target follows, as in ?revision=42.
    */
   uri?: string;
   /**

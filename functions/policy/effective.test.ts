@@ -22,6 +22,20 @@ describe('defaults', () => {
     assert.deepEqual(origins, { 'resources.requests.memory': 'gold', priorityClassName: 'gold' });
   });
 
+  test("enable continuous backup to the user's destination, and keep the user's settings for it", () => {
+    const own = { schedule: '0 * * * *', destination: { pvc: { claimName: 'mine' } } };
+    const apply = (user: object, continuous: object) =>
+      effectiveSpec(clusterSpec({ backup: { ...own, ...user } }), [
+        contribution('bank', {
+          defaults: { backup: { ...own, destination: { pvc: { claimName: 'theirs' } }, continuous } },
+        }),
+      ]);
+    assert.deepEqual(apply({}, {}).spec.backup, { ...own, continuous: {} });
+    assert.deepEqual(apply({}, {}).origins, { 'backup.continuous': 'bank' });
+    const { spec } = apply({ continuous: { keepFor: '1d' } }, { keepFor: '30d', flushInterval: '5s' });
+    assert.deepEqual(spec.backup?.continuous, { keepFor: '1d', flushInterval: '5s' });
+  });
+
   test("never mix a policy's certificates with the user's", () => {
     const tls = { client: { serverSecretRef: { name: 'mine' } } };
     const { spec } = effectiveSpec(clusterSpec({ tls }), [

@@ -51,7 +51,8 @@ const isMap = (value: unknown): value is { readonly [key: string]: unknown } =>
 
 /** Fills the unset parts of `value` from `fallback`, and collects the paths of the fields that it filled in. */
 const applyDefaults = (value: unknown, fallback: unknown, path: string, defaulted: string[]): unknown => {
-  if (!isMap(fallback) || ATOMIC_FIELDS.includes(path)) {
+  // An empty map, as in `continuous: {}`, enables a feature and has no inner field to record.
+  if (!isMap(fallback) || Object.keys(fallback).length === 0 || ATOMIC_FIELDS.includes(path)) {
     if (value !== undefined) return value;
     defaulted.push(path);
     return fallback;

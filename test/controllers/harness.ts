@@ -155,7 +155,7 @@ export type Harness = {
   /** Registers the client URLs of members that run without a Pod, which can also serve the member list. */
   addExternalMembers(urls: readonly string[]): void;
   /** Creates an EtcdRestore for the snapshot that is stored under `key`. */
-  restore(name: string, key: string, clusterID?: string): void;
+  restore(name: string, source: string | EtcdRestore['spec']['source'], clusterID?: string): void;
   close(): void;
 };
 
@@ -815,10 +815,10 @@ export const createHarness = ({
       const found = await etcd.clients.dial(at(url)).get(key);
       return found === undefined ? undefined : Buffer.from(found.value).toString();
     },
-    restore: (name, key, clusterID = harness.quorum?.status?.clusterID ?? '') => {
+    restore: (name, source, clusterID = harness.quorum?.status?.clusterID ?? '') => {
       const spec: EtcdRestore['spec'] = {
         clusterRef: { name: CLUSTER },
-        source: { pvc: { claimName: 'backups', subPath: key } },
+        source: typeof source === 'string' ? { pvc: { claimName: 'backups', subPath: source } } : source,
         clusterID,
         acceptDataLoss: true,
       };

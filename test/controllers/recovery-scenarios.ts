@@ -57,10 +57,10 @@ export const loseEverything = (harness: Harness): void => {
   for (const { metadata } of harness.volumes) harness.remove(resources.persistentvolumeclaims, metadata.name);
 };
 
-const available = ({ quorum }: Harness): string =>
+export const available = ({ quorum }: Harness): string =>
   quorum?.status?.conditions?.find(({ type }) => type === 'Available')?.message ?? '';
 
-const isRecovered =
+export const isRecovered =
   (lostID: string) =>
   ({ quorum }: Harness): boolean =>
     quorum?.status?.clusterID !== lostID && quorum?.status?.operation === undefined;

@@ -23,11 +23,11 @@ const changedSinceSnapshot =
     await harness.put('before', 'overwritten');
   };
 
-const statusOf = (harness: Harness, name = 'back'): EtcdRestoreStatus =>
+export const statusOf = (harness: Harness, name = 'back'): EtcdRestoreStatus =>
   harness.restores.find(({ metadata }) => metadata.name === name)?.status ?? {};
 const reasonOf = (harness: Harness, name?: string): string | undefined =>
   statusOf(harness, name).conditions?.find(({ type }) => type === 'Ready')?.reason;
-const reached =
+export const reached =
   (phase: EtcdRestoreStatus['phase'], name?: string) =>
   (harness: Harness): boolean =>
     statusOf(harness, name).phase === phase;

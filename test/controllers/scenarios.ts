@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import { KubeError, type KubeObject, resources, type Stored } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
+import { archiveSourceScenarios } from './archive-source-scenarios.ts';
 import { authScenarios } from './auth-scenarios.ts';
 import { caScenarios } from './ca-scenarios.ts';
 import { assertCanary, bootstrapped } from './canary.ts';
@@ -884,6 +885,7 @@ export const scenarios: readonly Scenario[] = [
   ...recoveryScenarios,
   ...restoreScenarios,
   ...seedingScenarios,
+  ...archiveSourceScenarios,
   {
     name: 'creates and deletes nothing while the API server does not serve EtcdClusters yet',
     setup: (harness) => bootstrapped(harness, {}),

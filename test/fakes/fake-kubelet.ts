@@ -79,7 +79,7 @@ export type FakeKubelet = {
   /** From now on, seed Pods have a sidecar with this name that never exits, as a service mesh injects it. */
   injectSidecar(name: string): void;
   /** Makes Pods that fetch the snapshot at this URI fail with this message. */
-  failFetch(uri: string, args: string): void;
+  failFetch(uri: string, args: string | undefined): void;
   /** From now on, seed Pods report this size for every snapshot. */
   reportSnapshotBytes(bytes: number): void;
   /** Sets the cluster ID that seed Pods find in the snapshot's manifest. By default they report none. */
@@ -444,7 +444,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
           revision: String(revision),
           sha256: '0'.repeat(64),
           snapshotBytes,
-          clusterID: sourceClusterID,
+          clusterID: order?.source.archive?.clusterID ?? sourceClusterID,
+          takenAt: order?.source.archive && ARCHIVED_UNTIL,
           ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
         })
       : 'no database of etcd';
@@ -645,7 +646,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       sidecar = name;
     },
     failFetch: (uri, args) => {
-      fetchErrors.set(uri, args);
+      if (args === undefined) fetchErrors.delete(uri);
+      else fetchErrors.set(uri, args);
     },
     nodeOf: (pod) => byName(pod).own.node,
     clientURL: (pod) => {
@@ -662,3 +664,6 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     starts,
   };
 };
+
+/** The time that seed Pods report for data from an archive. */
+export const ARCHIVED_UNTIL = '2026-01-01T00:00:07.000Z';

@@ -38,6 +38,7 @@ import {
   type Simulation,
   startOldCluster,
   stopContainerOnVolume,
+  storeArchive,
   storeSnapshot,
   turn,
   turnCollector,
@@ -306,12 +307,12 @@ const show = (sim: Simulation): string => {
       ({ member, revision, source }) => `survivor ${member} at ${revision} by ${source}`,
     ),
     ...(quorum?.snapshots ?? []).map(({ name, revision }) => `snapshot ${name} at ${revision}`),
-    ...(quorum?.furthest === undefined || quorum.snapshots === undefined
+    ...(quorum?.furthest === undefined || (quorum.snapshots ?? quorum.archive) === undefined
       ? []
       : [`furthest ${quorum.furthest.kind} ${quorum.furthest.name}`]),
     ...(quorum?.recovered ?? []).map(
-      ({ survivor, etcdSnapshot, lostClusterID, clusterID, revisionBefore, revisionAfter, lost }) =>
-        `recovered from ${survivor ?? etcdSnapshot}: ${lostClusterID} at ${revisionBefore} became ${clusterID} at ${revisionAfter}; ${lost?.message.replace(/^[^;]*; /, '')}`,
+      ({ survivor, etcdSnapshot, uri, lostClusterID, clusterID, revisionBefore, revisionAfter, lost }) =>
+        `recovered from ${survivor ?? etcdSnapshot ?? uri}: ${lostClusterID} at ${revisionBefore} became ${clusterID} at ${revisionAfter}; ${lost?.message.replace(/^[^;]*; /, '')}`,
     ),
   ].join('\n');
 };
@@ -508,7 +509,12 @@ export const runCommand = (sim: Simulation, directive: string): string => {
     case 'consent': {
       if (sim.etcdCluster === undefined) return 'no EtcdCluster';
       const clusterID = fields.get('cluster') ?? sim.quorum?.status.clusterID ?? '';
-      const named = first === 'snapshot' ? { snapshot: second } : { survivor: first };
+      const named =
+        first === 'snapshot'
+          ? { snapshot: second }
+          : first === 'archive'
+            ? { source: { archive: { latest: true } } }
+            : { survivor: first };
       sim.etcdCluster.recovery = first === 'off' ? undefined : { ...named, clusterID, acceptDataLoss: true };
       turnCrossplane(sim);
       return 'ok';
@@ -556,6 +562,9 @@ export const runCommand = (sim: Simulation, directive: string): string => {
     case 'snapshot':
       if (fields.has('off')) sim.stored = sim.stored.filter(({ name }) => name !== first);
       else storeSnapshot(sim, first);
+      return 'ok';
+    case 'archive':
+      storeArchive(sim);
       return 'ok';
     case 'seeding':
       sim.seedError = fields.has('off') ? undefined : first;

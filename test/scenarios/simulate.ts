@@ -56,6 +56,7 @@ import { quorumStatus } from '../../runtime/core/report/report.ts';
 import type { Cause } from '../../runtime/core/report/status-input.ts';
 import { REVISION_BUMP, seedPodName } from '../../runtime/core/restore/seeding.ts';
 import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
+import type { OwnArchive } from '../../runtime/core/store/sources.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
 import type { EtcdMember, EtcdMembership } from '../../runtime/ports/etcd.ts';
 import {
@@ -233,6 +234,8 @@ export type Simulation = {
   restoring: boolean;
   /** Snapshots that were taken of the simulated clusters. */
   stored: { name: string; clusterID: string; revision: string; takenAt: string }[];
+  /** The last state that continuous backup has stored. */
+  archived?: Simulation['stored'][number];
   /** If set, seed Pods fail with this message. */
   seedError: string | undefined;
   /** A name at which a process responds even though no such Pod exists. */
@@ -508,13 +511,25 @@ const stopContainer = (pod: SimPod, exit: Exit | undefined): void => {
 const STORED = 'pvc://backups/orders.db';
 const STORED_DISK = { clusterID: 'of the snapshot', revision: 42n };
 
-export const storeSnapshot = (sim: Simulation, name: string): void => {
+const currentState = (sim: Simulation, name: string): Simulation['stored'][number] => {
   const { id: clusterID = '', revision = 0n } = sim.etcd.find(({ id }) => id === sim.quorum?.status.clusterID) ?? {};
-  sim.stored = [
-    ...sim.stored,
-    { name, clusterID, revision: String(revision), takenAt: new Date(sim.now).toISOString() },
-  ];
+  return { name, clusterID, revision: String(revision), takenAt: new Date(sim.now).toISOString() };
 };
+
+export const storeSnapshot = (sim: Simulation, name: string): void => {
+  sim.stored = [...sim.stored, currentState(sim, name)];
+};
+
+const ARCHIVE = { kind: 'pvc', claimName: 'backups', subPath: 'demo_archive' } as const;
+
+export const storeArchive = (sim: Simulation): void => {
+  sim.archived = currentState(sim, locationName(ARCHIVE));
+};
+
+const observedArchive = ({ name, clusterID, revision, takenAt }: Simulation['stored'][number]): OwnArchive => ({
+  location: ARCHIVE,
+  status: { uri: name, clusterID, windows: [{ fromRevision: '1', toRevision: revision, from: takenAt, to: takenAt }] },
+});
 
 const observedSnapshot = ({ name, clusterID, revision, takenAt }: Simulation['stored'][number]): KnownSnapshot => ({
   name,
@@ -528,7 +543,11 @@ const observedSnapshot = ({ name, clusterID, revision, takenAt }: Simulation['st
 });
 
 const storedAt = (sim: Simulation, uri: string): Source | undefined =>
-  uri === STORED ? STORED_DISK : sim.stored.map(observedSnapshot).find((one) => one.uri === uri);
+  uri === STORED
+    ? STORED_DISK
+    : uri === sim.archived?.name
+      ? observedSnapshot(sim.archived)
+      : sim.stored.map(observedSnapshot).find((one) => one.uri === uri);
 
 type Source = { readonly clusterID: string | undefined; readonly revision: bigint };
 
@@ -793,6 +812,7 @@ const observedSeedOf = (sim: Simulation, pod: SimPod): ObservedSeed => ({
           ),
           sha256: 'a'.repeat(64),
           snapshotBytes: 1,
+          clusterID: pod.seed?.source === sim.archived?.name ? sim.archived?.clusterID : undefined,
         }),
   problem: pod.phase === 'Failed' ? (sim.seedError ?? 'copy ended with 1: no database of etcd') : undefined,
 });
@@ -1022,6 +1042,7 @@ const observedContext = (sim: Simulation): Observed => {
       : {}),
     agentImage: 'runtime:test',
     snapshots: sim.stored.map(observedSnapshot),
+    ...omitUndefined({ archive: sim.archived && observedArchive(sim.archived) }),
     ...lastSeenIn(sim),
   };
 };
@@ -1607,6 +1628,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
           recovery: {
             ...operation.recovery,
             ...(revision === undefined ? {} : { revision: String(revision) }),
+            ...omitUndefined({ sourceClusterID: step.sourceClusterID }),
             ...(step.to === 'fencing' ? { fencedSince: new Date(sim.now).toISOString() } : {}),
           },
         },
@@ -1617,7 +1639,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return yield* seedVolume(sim, decision, step);
     case 'CompleteRecovery': {
       const { operation, recovered = [], loss, ...status } = clusterState.quorum?.status ?? {};
-      const { survivors: _, snapshots: __, furthest: ___, ...rest } = status;
+      const { survivors: _, snapshots: __, furthest: ___, archive: ____, ...rest } = status;
       if (operation?.recovery === undefined) return undefined;
       const entry = recoveryRecord(operation, operation.recovery, step, { now: sim.now, lostAt: loss?.since });
       writeQuorum(sim, decision, { ...rest, clusterID: step.clusterID, recovered: [...recovered, entry] });

@@ -163,6 +163,24 @@ const invalidSpecs: [string, Spec, string, string][] = [
     'exactly one of survivor, snapshot and source',
   ],
   [
+    'a new cluster from its own archive',
+    { bootstrap: { restore: { source: { archive: { latest: true } } } } },
+    'spec.bootstrap.restore.source',
+    'a new cluster has no archive of its own',
+  ],
+  [
+    'a recovery from an archive with skipHashCheck',
+    {
+      recovery: {
+        source: { archive: { latest: true }, skipHashCheck: true },
+        clusterID: '9b42538',
+        acceptDataLoss: true,
+      },
+    },
+    'spec.recovery.source',
+    'applies only to snapshots',
+  ],
+  [
     'a recovery with an empty source',
     { recovery: { source: {}, clusterID: '9b42538', acceptDataLoss: true } },
     'spec.recovery.source',

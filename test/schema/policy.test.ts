@@ -108,6 +108,28 @@ test('a rejection includes the policy, field, value and allowed values', async (
   );
 });
 
+test('the limits on stores apply to an archive source, which may have no store', async () => {
+  const limits = { secrets: [], storeEndpoints: [], storeIdentities: [], serviceAccounts: [] };
+  await enforce(policy('stores', { limits }));
+  for (const [fields, count] of [
+    [{}, 0],
+    [{ encryption: { keySecretRef: { name: 'vault' } } }, 1],
+    [store({ key: 'demo_archive', serviceAccountName: 'admin' }), 3],
+  ] as const) {
+    const recovery = { source: { ...fields, archive: { latest: true } }, clusterID: 'c1', acceptDataLoss: true };
+    for (const [kind, spec] of [
+      ['EtcdCluster', { version: '3.6.16', recovery }],
+      ['EtcdRestore', { clusterRef: { name: 'demo' }, ...recovery }],
+    ] as const) {
+      const violations = findViolations(limits, kind, { now: spec, was: {}, namespace: 'default' });
+      assert.equal(violations.length, count);
+      const { code, body } = await dryRunCreate({ ...etcdCluster({}), kind, spec }, `${kind.toLowerCase()}s`);
+      assert.equal(code, count === 0 ? 201 : 403, body.message);
+      for (const violation of violations) assert.ok(body.message.includes(violation), body.message);
+    }
+  }
+});
+
 test('the policies in examples/ and docs/guides/policies.md are valid, and the errors match those on the page', async () => {
   const tenants = await readExamplePolicies('tenants.yaml');
   const others = [

@@ -136,6 +136,20 @@ describe('EtcdRestore', () => {
     );
   });
 
+  it('accepts one target in an archive, alone or with one store', async () => {
+    const from = (source: object) => create('EtcdRestore', { ...spec, source });
+    const stores = { s3: { ...s3, key: 'demo_archive' }, pvc: { ...pvc, subPath: 'demo_archive' } };
+    const archive = { latest: true };
+    assertAccepted(await from({ archive }));
+    assertAccepted(await from({ archive: { time: '2026-12-24T09:14:00Z' }, s3: stores.s3 }));
+    assertAccepted(await from({ archive: { revision: '42', clusterID: 'c1' }, pvc: stores.pvc, skipHashCheck: false }));
+    assertRejected(await from({ archive, ...stores }), /exactly one of snapshotRef, s3 and pvc/);
+    assertRejected(await from({ archive, ...spec.source }), /snapshotRef applies only to snapshots/);
+    assertRejected(await from({ archive, skipHashCheck: true }), /skipHashCheck applies only to snapshots/);
+    for (const target of [{}, { latest: false }, { latest: true, revision: '42' }])
+      assertRejected(await from({ archive: target }), /exactly one of time, revision and latest/);
+  });
+
   it('requires acceptDataLoss and the ID of the running cluster', async () => {
     assertRejected(await create('EtcdRestore', { ...spec, acceptDataLoss: false }), /acceptDataLoss must be true/);
     assertRejected(await create('EtcdRestore', { ...spec, acceptDataLoss: undefined }), /acceptDataLoss/);

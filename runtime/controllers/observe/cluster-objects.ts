@@ -12,6 +12,7 @@ import type {
 } from '../../core/cluster/observed.ts';
 import { RECREATED_SOURCE, resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
+import type { OwnArchive } from '../../core/store/sources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { originalOf } from '../origin.ts';
@@ -109,6 +110,7 @@ export const observedBudget = (
 export const observedRestores = (
   { caches, clock }: ControllerContext,
   cluster: ClusterName,
+  archive: OwnArchive | undefined,
 ): readonly ObservedRestore[] =>
   caches.restores
     .byIndex(clusterKey(cluster))
@@ -124,6 +126,6 @@ export const observedRestores = (
         originalOf({ metadata, spec }) !== undefined &&
         caches.quorums.get(cluster.namespace, cluster.name)?.status?.restoring?.restoreUID !== metadata.uid
           ? RECREATED_SOURCE
-          : resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? '')),
+          : resolveSource(spec, caches.snapshots.get(cluster.namespace, spec.source.snapshotRef?.name ?? ''), archive),
     }))
     .toSorted(byName);

@@ -8,6 +8,7 @@ import { needsPresentedCertificates } from '../../core/certificates/ca-change.ts
 import { knownOr } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedPod, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
+import { findOwnArchive } from '../../core/store/sources.ts';
 import { readLocation } from '../../core/store/stores.ts';
 import { withTimeout } from '../../ports/clock.ts';
 import { withPresentedCertificates } from '../certificates/presented-certificates.ts';
@@ -108,7 +109,8 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const queryable = [...pods, ...trustedOldMembers(quorum, oldMembers)];
   const auth = await observedAuth(ctx, cluster, quorum, queryable, signal);
   const unlabelled = await observeUnlabelled(ctx, cluster, members, quorum?.spec.replicas === 0, signal);
-  const restores = observedRestores(ctx, cluster);
+  const archive = findOwnArchive(ctx.caches.schedules.byIndex(clusterKey(cluster)));
+  const restores = observedRestores(ctx, cluster, archive);
   const hasUsers = ctx.caches.users.byIndex(clusterKey(cluster)).some(({ status }) => status?.secretName !== undefined);
   const [membership, retained, hasLocalVolume, history, { etcdCluster, namespaceTerminating }] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
@@ -134,6 +136,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, history, oldMembers, oldOperators: operators }),
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
+    ...omitUndefined({ archive }),
     timeouts: ctx.nodeTimeouts,
     agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),

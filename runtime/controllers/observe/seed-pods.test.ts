@@ -40,3 +40,10 @@ test('an injected init container is reported if it keeps the steps from starting
   const seed = observe('Failed', { setup: exited(1, 'no iptables'), fetch: INITIALIZING }, { report: INITIALIZING });
   assert.equal(seed?.problem, 'setup ended with 1: no iptables');
 });
+
+test('an OOM kill of the fetch step names the limit to raise, and when it happened', () => {
+  const fetch = { terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt: '1970-01-01T00:05:00Z' } };
+  const seed = observe('Failed', { fetch }, { report: INITIALIZING });
+  assert.match(seed?.problem ?? '', /OOMKilled.*increase spec\.helperPods\.resources\.limits\.memory/);
+  assert.equal(seed?.failedAt, 300_000);
+});

@@ -1,6 +1,7 @@
 /** Observes a seed Pod's progress and whatever is blocking it. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ObservedPod, ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -12,6 +13,7 @@ import {
   relevantContainers,
   type SetupContext,
 } from './helper-pods.ts';
+import { milliseconds } from './metadata.ts';
 
 const SEED_CONTAINERS: OwnContainers = {
   init: ['copy', 'survivor', 'save', 'fetch', 'unpack', 'opened', 'check', 'restore', PLACE_STEP],
@@ -26,6 +28,9 @@ const ownContainers = (pod: Pod): OwnContainers =>
 /** A seed Pod has finished when its last step has, even if an injected sidecar keeps running. */
 export const podPhase = (pod: Pod): ObservedPod['phase'] =>
   isSeed(pod) ? ownPhase(pod, SEED_CONTAINERS) : ((pod.status?.phase ?? 'Unknown') as ObservedPod['phase']);
+
+/** Folding an archive needs memory for every key. Each retry creates a Pod with the current limit. */
+const FETCH_MEMORY_ADVICE = '; increase spec.helperPods.resources.limits.memory of the EtcdCluster';
 
 const memoryLimit = (step: string, spec: Pod['spec']): string =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find(({ name }) => name === step)?.resources?.limits
@@ -45,7 +50,9 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
     if (terminated !== undefined && terminated.exitCode !== 0) {
       // An OOM-killed process cannot report the cause, so its last message is unrelated.
       const killed =
-        terminated.reason === 'OOMKilled' ? `OOMKilled: it needed more memory than ${memoryLimit(name, spec)}` : '';
+        terminated.reason === 'OOMKilled'
+          ? `OOMKilled: it needed more memory than ${memoryLimit(name, spec)}${name === 'fetch' ? FETCH_MEMORY_ADVICE : ''}`
+          : '';
       const detail = killed || (terminated.message ?? terminated.reason ?? '').trim().split('\n').at(-1);
       return [`${name} ended with ${terminated.exitCode}: ${detail}`];
     }
@@ -56,10 +63,12 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
     return message === undefined || reason === 'PodInitializing' ? [] : [`${name}: ${reason}: ${message}`];
   });
   const phase = podPhase(pod);
+  const failed = steps.map(({ state }) => state?.terminated).find((end) => end !== undefined && end.exitCode !== 0);
   return {
     state: phase === 'Succeeded' ? 'succeeded' : phase === 'Failed' ? 'failed' : 'running',
     report: containerStatus(pod, SEED_CONTAINERS.main)?.state?.terminated?.message,
     problem: problems[0] ?? status?.message,
+    ...omitUndefined({ failedAt: milliseconds(failed?.finishedAt) }),
     createdFrom: metadata.annotations?.[ANNOTATIONS.restoring],
   };
 };

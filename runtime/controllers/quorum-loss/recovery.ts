@@ -89,6 +89,7 @@ export const completeRecovery = async (stepCtx: StepContext, step: StepOf<'Compl
     loss: undefined,
     survivors: undefined,
     snapshots: undefined,
+    archive: undefined,
     furthest: undefined,
     recovered: [...recovered, entry].slice(-MAX_HISTORY),
   });

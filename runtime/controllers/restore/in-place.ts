@@ -122,7 +122,7 @@ export const prepareElsewhere = duringRestore<'PrepareElsewhere'>(async (stepCtx
 });
 
 export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, step, restoring) => {
-  const { revision, keys, sha256, sizeBytes, etcdVersion, clusterID, hash } = step.verified;
+  const { revision, keys, sha256, sizeBytes, etcdVersion, clusterID, hash, time } = step.verified;
   await patchQuorumStatus(stepCtx, {
     restoring: {
       ...restoring,
@@ -132,7 +132,7 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, st
         keys: String(keys),
         sha256,
         sizeBytes,
-        ...omitUndefined({ etcdVersion, clusterID, hash }),
+        ...omitUndefined({ etcdVersion, clusterID, hash, time }),
       },
     },
   });

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
-import { REVISION_BUMP } from '../../core/restore/seeding.ts';
+import { bootstrapSource, REVISION_BUMP } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import {
   DELETION_REQUESTED,
@@ -33,7 +33,7 @@ export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRest
 };
 
 export const seedFromSnapshot = (stepCtx: StepContext, step: StepOf<'SeedFromSnapshot'>): Promise<Outcome> =>
-  seed(stepCtx, { ...step, source: { from: 'snapshot', location: step.location }, bump: REVISION_BUMP });
+  seed(stepCtx, { ...step, source: bootstrapSource(step.location), bump: REVISION_BUMP });
 
 export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'AdvanceRestore'>): Promise<Outcome> => {
   const operation = stepCtx.decision.clusterState.quorum?.status.operation;
@@ -42,7 +42,12 @@ export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'Advance
     operation: {
       ...operation,
       step: 'starting',
-      recovery: { ...operation.recovery, revision: String(step.revision), snapshot: step.snapshot },
+      recovery: {
+        ...operation.recovery,
+        revision: String(step.revision),
+        snapshot: step.snapshot,
+        ...omitUndefined({ takenAt: step.takenAt }),
+      },
     },
   });
   return DONE;
@@ -58,7 +63,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
   if (member !== undefined) {
     await reserveSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
-  const { source, revision, snapshot } = operation.recovery;
+  const { source, revision, snapshot, takenAt } = operation.recovery;
   await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
@@ -67,7 +72,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
       uri: source,
       revisionBefore: revision,
       revisionAfter: String(step.revision),
-      ...omitUndefined({ sha256: snapshot }),
+      ...omitUndefined({ sha256: snapshot, time: takenAt }),
     },
   });
   return DONE;

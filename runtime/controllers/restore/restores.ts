@@ -8,6 +8,7 @@ import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { restoreStatus } from '../../core/restore/restore-report.ts';
 import { resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
+import { findOwnArchive } from '../../core/store/sources.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ControllerContext, clusterKey } from '../context.ts';
 import { unschedulable } from '../observe/helper-pods.ts';
@@ -21,7 +22,7 @@ export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
 export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 'recordEvent' | 'agentImage'> & {
   readonly caches: Pick<
     ControllerContext['caches'],
-    'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots'
+    'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots' | 'schedules'
   >;
   /** Called once when a restore finishes. */
   readonly onRestoreEnd?: (outcome: 'Complete' | 'Failed', reason: string) => void;
@@ -117,7 +118,11 @@ export const reconcileRestore = async (
     clusterID: spec.clusterID,
     status,
     original: originalOf(restore),
-    source: resolveSource(spec, caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? '')),
+    source: resolveSource(
+      spec,
+      caches.snapshots.get(namespace, spec.source.snapshotRef?.name ?? ''),
+      findOwnArchive(caches.schedules.byIndex(cluster)),
+    ),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
     seed: seed === undefined ? undefined : await observeSeedPod(ctx, seed, signal),
     unavailable: {

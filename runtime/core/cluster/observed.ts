@@ -15,6 +15,7 @@ import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from 
 import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
+import type { OwnArchive } from '../store/sources.ts';
 import type { Fact, Instant } from './fact.ts';
 import type { CertificateRole, ObservedCertificate, Trust } from './trust.ts';
 
@@ -85,6 +86,8 @@ export type ObservedSeed = {
   readonly problem: string | undefined;
   /** The source that the Pod was created from. Only set if it restores a snapshot. */
   readonly createdFrom?: string | undefined;
+  /** When the failed step terminated. */
+  readonly failedAt?: Instant;
 };
 
 export type WrittenEntries = { readonly written: number; readonly lastAt: Instant };
@@ -473,6 +476,8 @@ export type Observed = {
   readonly snapshots?: readonly KnownSnapshot[] | undefined;
   /** The prefixes under which this cluster's schedules store snapshots. Only gathered when there is no quorum. */
   readonly backups?: readonly StoreLocation[] | undefined;
+  /** Absent if the cluster has no continuous backup. */
+  readonly archive?: OwnArchive | undefined;
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   /** Absent until this process has taken a sample. */

@@ -84,6 +84,8 @@ export type MemoryFill = {
 /** What the agent measured after etcd opened the restored data. */
 export type VerifiedData = {
   readonly revision: bigint;
+  /** The time as of which data from an archive is complete. Absent for a snapshot. */
+  readonly time?: string;
   readonly keys: bigint;
   readonly sha256: string;
   readonly sizeBytes: number;
@@ -346,6 +348,8 @@ export type Step =
       readonly snapshot?: string;
       readonly takenAt?: string;
       readonly sourceClusterID?: string;
+      /** Set once etcd has opened data from an archive. Comparing it with the archive requires a login. */
+      readonly archive?: { readonly compared: boolean };
     }
   /**
    * Writes the volume and Pod names to the EtcdMember, then creates the new volume and the seed Pod that fills it. The
@@ -392,7 +396,7 @@ export type Step =
       readonly clusterToken: string;
     }
   /** One status write: the snapshot was fetched, verified and restored. */
-  | { readonly do: 'AdvanceRestore'; readonly revision: bigint; readonly snapshot: string }
+  | { readonly do: 'AdvanceRestore'; readonly revision: bigint; readonly snapshot: string; readonly takenAt?: string }
   /** One status write: the cluster ID and the restored revision. */
   | { readonly do: 'CompleteRestore'; readonly clusterID: string; readonly revision: bigint }
   /** Deletes the objects that the restore created, Pods first, and clears its record once they are gone. */

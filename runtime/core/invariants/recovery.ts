@@ -1,12 +1,11 @@
 /** Invariants for abandoning a lost cluster, and for building a new one from its data or from a snapshot. */
-import type { EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedVolume } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isSeedPod } from '../restore/seeding.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
-import { locationNameFromFields } from '../store/stores.ts';
+import { readSource, sourceURI } from '../store/sources.ts';
 import {
   ALLOWED_DURING_DATA_REPLACEMENT,
   allPods,
@@ -27,16 +26,19 @@ const RECOVERY_STEPS: readonly Step['do'][] = [
 /** Steps that delete or release volumes which may hold the data of another cluster. */
 const VOLUME_REMOVING_STEPS: readonly Step['do'][] = ['Retire', 'ClearAttempt', 'AbandonRecovery', 'RetireLost'];
 
-const consentedSnapshot = (consent: EtcdQuorumRecovery | undefined, { name, uri }: StoredSource): boolean =>
-  name === undefined
-    ? consent?.source !== undefined && locationNameFromFields(consent.source) === uri
-    : consent?.snapshot === name;
+const consentedSource = ({ quorum, observed }: ClusterState, { name, uri }: StoredSource): boolean => {
+  const consent = quorum?.spec.recovery;
+  if (name !== undefined) return consent?.snapshot === name;
+  if (consent?.source === undefined) return false;
+  const location = readSource(consent.source, consent.clusterID, observed.archive);
+  return location.kind !== 'unclear' && sourceURI(location) === uri;
+};
 
 const noConsent = (s: ClusterState, step: Extract<Step, { do: 'BeginRecovery' }>): string | undefined => {
   const consent = s.quorum?.spec.recovery;
   const { stored, target, source } = step;
   if (s.observed.membership.known) return 'the cluster has quorum';
-  const isChosen = stored === undefined ? consent?.survivor === target : consentedSnapshot(consent, stored);
+  const isChosen = stored === undefined ? consent?.survivor === target : consentedSource(s, stored);
   return consent?.acceptDataLoss === true && isChosen && consent.clusterID === s.clusterID
     ? undefined
     : `spec.recovery does not confirm abandoning ${s.clusterID} for ${stored === undefined ? target : source}`;

@@ -7,7 +7,7 @@ import { mayOldMembersRun } from '../cluster/old-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
-import { locationName, locationNameFromFields, readLocation } from '../store/stores.ts';
+import { readSource, sourceURI, writtenSourceURI } from '../store/sources.ts';
 import { OLD_MEMBERS_FIRST } from './old-members.ts';
 import { type Advice, joinAdvice, offerSnapshot, offerSurvivor } from './recovery-options.ts';
 import { eligibleSurvivors, findSnapshots, findSurvivors, type Survivor } from './survivors.ts';
@@ -82,14 +82,17 @@ const evaluateSurvivorChoice = (s: ClusterState, name: string): Confirmation => 
   return { is: 'given', to: 'survivor', survivor: named };
 };
 
-const evaluateSnapshotChoice = (s: ClusterState, { snapshot: name, source }: EtcdQuorumRecovery): Confirmation => {
+const evaluateSnapshotChoice = (
+  s: ClusterState,
+  { snapshot: name, source, clusterID }: EtcdQuorumRecovery,
+): Confirmation => {
   const target = s.slots.find(({ member }) => !member.deleting);
   if (target === undefined) return { is: 'absent' };
   if (source !== undefined) {
-    const location = readLocation(source);
+    const location = readSource(source, clusterID, s.observed.archive);
     return location.kind === 'unclear'
       ? refused(`spec.recovery.source ${location.why}`)
-      : { is: 'given', to: 'snapshot', target, stored: { location, uri: locationName(location) } };
+      : { is: 'given', to: 'snapshot', target, stored: { location, uri: sourceURI(location) } };
   }
   const [newest] = findSnapshots(s);
   const alternative = newest && offerSnapshot(s, INSTEAD, newest);
@@ -145,7 +148,7 @@ export const toRecordedConfirmation = ({
   source,
   clusterID,
 }: EtcdQuorumRecovery): RecordedConfirmation => ({
-  ...omitUndefined({ survivor, snapshot, uri: source === undefined ? undefined : locationNameFromFields(source) }),
+  ...omitUndefined({ survivor, snapshot, uri: source === undefined ? undefined : writtenSourceURI(source) }),
   clusterID,
 });
 

@@ -3,9 +3,18 @@ import type { ConditionDetails, RecoveryOption } from '../../../api/conditions.t
 import type { ClusterState } from '../cluster/state.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import { artifactDirectory } from '../store/manifest.ts';
-import { storeOf, toStoreFields } from '../store/stores.ts';
+import { locationName, storeOf, toStoreFields } from '../store/stores.ts';
 import { describeDataLoss } from './recovery-record.ts';
-import { eligibleSurvivors, findSnapshots, findSurvivors, lastKnownRevision, type Survivor } from './survivors.ts';
+import {
+  type ArchiveEnd,
+  eligibleSurvivors,
+  findArchiveEnd,
+  findSnapshots,
+  findSurvivors,
+  isArchiveAhead,
+  lastKnownRevision,
+  type Survivor,
+} from './survivors.ts';
 
 /** A message together with the recovery options that it mentions. */
 export type Advice = { readonly message: string; readonly details?: ConditionDetails };
@@ -26,7 +35,7 @@ const offer = (
   s: ClusterState,
   description: string,
   source: string,
-  from: Pick<RecoveryOption, 'survivor' | 'snapshot'> = {},
+  from: Pick<RecoveryOption, 'survivor' | 'snapshot' | 'archive'> = {},
 ): Advice => {
   // The cluster ID is quoted because YAML could read it as a number.
   const spec = `recovery: {${source}, clusterID: "${s.clusterID}", acceptDataLoss: true}`;
@@ -38,6 +47,11 @@ export const offerSurvivor = (s: ClusterState, description: string, { slot: { me
 
 export const offerSnapshot = (s: ClusterState, description: string, { name }: KnownSnapshot): Advice =>
   offer(s, description, `snapshot: "${name}"`, { snapshot: name });
+
+/** Undefined if the cluster has no continuous backup. */
+const offerArchive = (s: ClusterState, description: string): Advice | undefined =>
+  s.observed.archive &&
+  offer(s, description, 'source: {archive: {latest: true}}', { archive: locationName(s.observed.archive.location) });
 
 const ADD_TO_SPEC = 'adding this line to the EtcdCluster spec:';
 
@@ -54,59 +68,89 @@ const describeSurvivor = ({ slot, revision, source, isLearner }: Survivor): stri
 const describeSnapshot = ({ name, revision, takenAt }: KnownSnapshot): string =>
   `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
 
-/** Lists the survivors and the newest snapshot, without recovery instructions. */
+/** Lists the survivors, the newest snapshot and the archive, without recovery instructions. */
 export const describeRemainingData = (s: ClusterState): readonly string[] => {
   const survivors = findSurvivors(s);
   const [snapshot] = findSnapshots(s);
+  const archive = findArchiveEnd(s);
   return [
     ...(survivors.length === 0 ? [] : [`survivors: ${survivors.map(describeSurvivor).join(', ')}`]),
     ...(snapshot === undefined ? [] : [`newest snapshot: ${describeSnapshot(snapshot)}`]),
+    ...(archive === undefined ? [] : [`archive: at revision ${archive.revision} or later, as of ${archive.time}`]),
   ];
 };
 
-/** Recovery instructions for the condition message, or undefined if there is nothing to recover from. */
-export const recoveryAdvice = (s: ClusterState): Advice | undefined => {
-  const survivors = findSurvivors(s);
-  const [snapshot] = findSnapshots(s);
-  const [best] = eligibleSurvivors(s);
-  const left = describeRemainingData(s);
-  if (left.length === 0) return undefined;
-  if (best !== undefined && (snapshot === undefined || best.revision >= snapshot.revision)) {
-    const more =
-      snapshot === undefined
-        ? []
-        : [`${best.slot.member.name} has ${best.revision > snapshot.revision ? 'more' : 'as much'} data`];
-    return joinAdvice(
-      ...left,
-      ...more,
-      offerSurvivor(
-        s,
-        `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD_TO_SPEC}`,
-        best,
-      ),
-    );
-  }
-  if (snapshot === undefined) return joinAdvice(...left);
-  const [further] = survivors;
-  const more =
-    best !== undefined
-      ? ['the snapshot has more data']
-      : further !== undefined && further.revision > snapshot.revision
-        ? [
-            `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data by running "etcdctl snapshot save" against its Pod`,
-          ]
-        : [];
+/** Points out a learner or in-memory member that is ahead of the backup that is being offered. */
+const describeUnusableSurvivor = (s: ClusterState, offered: bigint): string | undefined => {
+  const [further] = findSurvivors(s);
+  return further !== undefined && further.revision > offered
+    ? `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data by running "etcdctl snapshot save" against its Pod`
+    : undefined;
+};
+
+const adviseSurvivor = (s: ClusterState, best: Survivor, backups: readonly { readonly revision: bigint }[]): Advice =>
+  joinAdvice(
+    backups.length === 0
+      ? undefined
+      : `${best.slot.member.name} has ${backups.every(({ revision }) => best.revision > revision) ? 'more' : 'as much'} data`,
+    offerSurvivor(
+      s,
+      `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD_TO_SPEC}`,
+      best,
+    ),
+    offerArchive(s, 'or try the archive, which is refused if it turns out to have less data,'),
+  );
+
+const adviseSnapshot = (s: ClusterState, snapshot: KnownSnapshot, best: Survivor | undefined): Advice => {
   const loss = describeDataLoss({ ...snapshot, last: lastKnownRevision(s) });
   return joinAdvice(
-    ...left,
-    ...more,
+    best === undefined ? describeUnusableSurvivor(s, snapshot.revision) : 'the snapshot has more data',
     offerSnapshot(
       s,
       `if the members' data is permanently lost, accept reverting to that snapshot (${loss}) by ${ADD_TO_SPEC}`,
       snapshot,
     ),
     best && offerSurvivor(s, 'or, if the snapshot turns out to be unusable,', best),
+    offerArchive(s, 'or use the archive, which is not known to have as much data,'),
   );
+};
+
+const adviseArchive = (
+  s: ClusterState,
+  { revision }: ArchiveEnd,
+  snapshot: KnownSnapshot | undefined,
+  best: Survivor | undefined,
+): Advice => {
+  const last = lastKnownRevision(s)?.revision;
+  const reached = last !== undefined && last > revision ? ` (the cluster reached at least revision ${last})` : '';
+  const otherwise = 'or, if the archive turns out to be unusable,';
+  return joinAdvice(
+    describeUnusableSurvivor(s, revision) ?? ((best ?? snapshot) && 'the archive has the most data'),
+    offerArchive(
+      s,
+      `if the members' data is permanently lost, accept losing any writes that were not archived${reached} by ${ADD_TO_SPEC}`,
+    ),
+    snapshot !== undefined && (best === undefined || snapshot.revision > best.revision)
+      ? offerSnapshot(s, otherwise, snapshot)
+      : undefined,
+    best && offerSurvivor(s, otherwise, best),
+  );
+};
+
+/** Recovery instructions for the condition message, or undefined if there is nothing to recover from. */
+export const recoveryAdvice = (s: ClusterState): Advice | undefined => {
+  const [snapshot] = findSnapshots(s);
+  const [best] = eligibleSurvivors(s);
+  const archive = findArchiveEnd(s);
+  const left = describeRemainingData(s);
+  if (left.length === 0) return undefined;
+  if (archive !== undefined && isArchiveAhead(archive, best?.revision, snapshot?.revision))
+    return joinAdvice(...left, adviseArchive(s, archive, snapshot, best));
+  if (best !== undefined && (snapshot === undefined || best.revision >= snapshot.revision)) {
+    const backups = [snapshot, archive].filter((backup) => backup !== undefined);
+    return joinAdvice(...left, adviseSurvivor(s, best, backups));
+  }
+  return joinAdvice(...left, snapshot && adviseSnapshot(s, snapshot, best));
 };
 
 /**
@@ -134,6 +178,7 @@ const suggestLocation = ({ observed }: ClusterState): string => {
 export const adviceWithoutSnapshot = (s: ClusterState): Advice =>
   joinAdvice(
     'this cluster has no complete EtcdSnapshot',
+    offerArchive(s, `its archive is not known to have restorable data, but you can try it by ${ADD_TO_SPEC}`),
     offer(
       s,
       `if a store contains a snapshot anyway, specify its location by ${ADD_TO_SPEC}`,

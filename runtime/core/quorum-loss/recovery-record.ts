@@ -11,6 +11,7 @@ import type {
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { adviceClause } from '../../../api/password-clients.ts';
 import type { StepOf } from '../cluster/steps.ts';
+import { type SourceNoun, sourceNoun } from '../store/sources.ts';
 import { toStoreFields } from '../store/stores.ts';
 import type { LastKnownRevision } from './survivors.ts';
 
@@ -22,11 +23,12 @@ export type DataLoss = {
   readonly last: LastKnownRevision | undefined;
   /** Set if the snapshot is not known to be from this cluster, so that `revision` cannot be compared with `last`. */
   readonly unrelated?: true | undefined;
+  readonly noun?: SourceNoun;
 };
 
-export const describeDataLoss = ({ revision, takenAt, last, unrelated }: DataLoss): string => {
+export const describeDataLoss = ({ revision, takenAt, last, unrelated, noun = 'snapshot' }: DataLoss): string => {
   if (unrelated) {
-    return 'everything that is not in the snapshot is lost; the amount is unknown, because the snapshot is not known to be from this cluster';
+    return `everything that is not in the ${noun} is lost; the amount is unknown, because the ${noun} is not known to be from this cluster`;
   }
   const since = takenAt === undefined ? '' : `, written since ${takenAt},`;
   if (last === undefined) return `everything after revision ${revision}${since} is lost; the amount is unknown`;
@@ -37,8 +39,8 @@ export const describeDataLoss = ({ revision, takenAt, last, unrelated }: DataLos
 
 type Recovered = Pick<EtcdQuorumRecovered, 'survivor' | 'etcdSnapshot' | 'uri'>;
 
-const describeSource = ({ survivor, etcdSnapshot, uri }: Recovered): string =>
-  survivor === undefined ? `snapshot ${etcdSnapshot ?? uri}` : `member ${survivor}`;
+const describeSource = ({ survivor, etcdSnapshot, uri }: Recovered, noun: SourceNoun = 'snapshot'): string =>
+  survivor === undefined ? `${noun} ${etcdSnapshot ?? uri}` : `member ${survivor}`;
 
 const lossRecord = (
   from: Recovered,
@@ -47,7 +49,7 @@ const lossRecord = (
 ): NonNullable<EtcdQuorumRecovered['lost']> => {
   // Without a manifest, the revision is recorded as 0.
   const atRevision = of.revision === 0n ? '' : ` at revision ${of.revision}`;
-  const message = `${at}: recovered from ${describeSource(from)}${atRevision}; ${describeDataLoss(of)}${adviceClause(advice)}`;
+  const message = `${at}: recovered from ${describeSource(from, of.noun)}${atRevision}; ${describeDataLoss(of)}${adviceClause(advice)}`;
   if (of.unrelated) return { message, ...omitUndefined({ until }) };
   return {
     message,
@@ -105,7 +107,15 @@ export const recoveryRecord = (
     ...omitUndefined({ snapshot }),
     lost: lossRecord(
       from,
-      { at, until: lostAt, revision: BigInt(revision), takenAt, last, unrelated: step.unrelated },
+      {
+        at,
+        until: lostAt,
+        revision: BigInt(revision),
+        takenAt,
+        last,
+        unrelated: step.unrelated,
+        noun: sourceNoun(location),
+      },
       step.advice,
     ),
   };

@@ -9,13 +9,15 @@ import { type ClusterState, classify, isBootstrapped } from '../cluster/state.ts
 import type { Step } from '../cluster/steps.ts';
 import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
+import { buildLossStatus } from '../report/loss.ts';
 import { REVISION_BUMP, revisionBump } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
-import { evaluateConfirmation } from './confirmation.ts';
+import type { OwnArchive } from '../store/sources.ts';
+import { evaluateConfirmation, toRecordedConfirmation } from './confirmation.ts';
 import { recoverQuorum } from './recovery.ts';
 import { adviceWithoutSnapshot, recoveryAdvice } from './recovery-options.ts';
-import { describeDataLoss } from './recovery-record.ts';
+import { buildRecoveryOperation, describeDataLoss } from './recovery-record.ts';
 import { findSnapshots, findSurvivors, lastKnownRevision } from './survivors.ts';
 
 const LOST = `
@@ -45,6 +47,7 @@ type Change = {
   readonly recovery?: NonNullable<EtcdQuorumSpec['recovery']>;
   readonly snapshots?: readonly KnownSnapshot[];
   readonly backups?: readonly StoreLocation[];
+  readonly archive?: OwnArchive | undefined;
   readonly status?: object;
   readonly pod?: (pod: ObservedPod) => Partial<ObservedPod>;
   readonly agentImage?: string;
@@ -465,5 +468,90 @@ slot 2 inc=ddddd id=d1 phase=Voter begun=ddddd | pod ddddd running ready voter p
     assert.equal(findViolation(fullSize, lost), undefined);
     const own = { name: 'demo-2-ddddd', uid: 'volume-demo-2-ddddd', retain: false };
     assert.match(findViolation(fullSize, { do: 'RetireLost', volumes: [own] }) ?? '', /to the current cluster/);
+  });
+});
+
+describe("a recovery from the cluster's own archive", () => {
+  const location = { kind: 'pvc', claimName: 'b', subPath: 'demo_archive' } as const;
+  const uri = 'pvc://b/demo_archive';
+  const archiveAt = (toRevision: string, more = {}): OwnArchive => ({
+    location,
+    status: { uri, clusterID: 'c1', windows: [{ fromRevision: '1', toRevision, from: since, to: since }], ...more },
+  });
+  const confirm = (archive: object) => ({ source: { archive }, clusterID: 'c1', acceptDataLoss: true });
+  const confirmed = { recovery: confirm({ latest: true }), archive: archiveAt('12', { archivedRevision: '50' }) };
+  const begin = () => {
+    const { step } = plan(setup(LOST, confirmed).observed);
+    assert.ok(step.do === 'BeginRecovery', step.do);
+    return step;
+  };
+  const whileFilling = (change: Change = {}): Step | undefined => {
+    const recovery = buildRecoveryOperation(begin());
+    const operation = {
+      id: 'o1',
+      kind: 'RecoverQuorum',
+      target: 'demo-0',
+      step: 'filling',
+      since,
+      incarnation: 'nnnnn',
+      recovery,
+    };
+    const s = setup(LOST, { ...confirmed, status: { operation }, ...change });
+    assert.ok(isBootstrapped(s));
+    return recoverQuorum.evaluate(s);
+  };
+
+  it('is ranked the same way in the options and in status.furthest', () => {
+    for (const [archive, snapshotAt, expected] of [
+      [archiveAt('12'), 5n, [uri, 'demo-2']],
+      [archiveAt('12'), 12n, [uri, 'nightly', 'demo-2']],
+      [archiveAt('12'), 13n, ['nightly', 'demo-2', uri]],
+      [archiveAt('9'), 5n, ['demo-2', uri]],
+      [archiveAt('8', { archivedRevision: '50' }), 5n, ['demo-2', uri]],
+      [archiveAt('12', { clusterID: 'c0' }), 5n, ['demo-2', uri]],
+    ] as const) {
+      const s = setup(LOST, { archive, snapshots: [snapshot('nightly', snapshotAt)] });
+      const options = recoveryAdvice(s)?.details?.recoveryOptions ?? [];
+      assert.deepEqual(
+        options.map((one) => one.survivor ?? one.snapshot ?? one.archive),
+        expected,
+      );
+      assert.equal(buildLossStatus(s, 'QuorumLost').furthest?.name, expected[0]);
+    }
+  });
+
+  it('is offered without a revision if the state of the archive is unknown', () => {
+    const s = setup(LOST, { archive: { location } });
+    assert.equal(adviceWithoutSnapshot(s).details?.recoveryOptions?.[0]?.archive, uri);
+    assert.equal(buildLossStatus(s, 'QuorumLost').archive, undefined);
+  });
+
+  it('is refused without continuous backup', () => {
+    assert.match(verdict(setup(LOST, { ...confirmed, archive: undefined })), /has no continuous backup/);
+  });
+
+  it('ignores a confirmation from before the loss, unless its target has changed', () => {
+    const status = { loss: { since, priorConsent: toRecordedConfirmation(confirmed.recovery) } };
+    assert.match(verdict(setup(LOST, { ...confirmed, status })), /was set before quorum was lost/);
+    assert.equal(verdict(setup(LOST, { ...confirmed, status, recovery: confirm({ revision: '11' }) })), 'given');
+  });
+
+  it('violates an invariant if another target was confirmed', () => {
+    assert.equal(findViolation(setup(LOST, confirmed), begin()), undefined);
+    for (const target of [{ revision: '11' }, { latest: true, clusterID: 'c0' }])
+      assert.ok(findViolation(setup(LOST, { ...confirmed, recovery: confirm(target) }), begin()));
+  });
+
+  it('has etcd open the data, and bumps above revisions that were archived after a gap', () => {
+    const step = whileFilling();
+    assert.ok(step?.do === 'Seed' && step.source.from === 'snapshot');
+    assert.deepEqual([step.source.opened, step.source.loginOptional, step.bump], [true, true, REVISION_BUMP + 50n]);
+  });
+
+  it('restarts for another target or corrected backup settings, but not for a missing schedule', () => {
+    const encryption = { keySecretRef: { name: 'keys' } };
+    assert.equal(whileFilling({ recovery: confirm({ revision: '11' }) })?.do, 'AbandonRecovery');
+    assert.equal(whileFilling({ archive: { location: { ...location, encryption } } })?.do, 'AbandonRecovery');
+    assert.equal(whileFilling({ archive: undefined })?.do, 'Seed');
   });
 });

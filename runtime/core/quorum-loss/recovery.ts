@@ -7,7 +7,7 @@
  * does no harm.
  */
 
-import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdQuorumOperation } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
@@ -28,6 +28,7 @@ import {
 } from '../restore/seeded.ts';
 import { isAboveSeenRevisions, isSeedPod, revisionBump, seedPodName } from '../restore/seeding.ts';
 import type { StoreLocation } from '../store/location.ts';
+import { readSource, sourceNoun } from '../store/sources.ts';
 import { readLocation } from '../store/stores.ts';
 import { isSameConfirmation } from './confirmation.ts';
 import { describeDataLoss } from './recovery-record.ts';
@@ -89,17 +90,14 @@ const readRecovery = (s: ClusterState, operation: EtcdQuorumOperation): Recovery
  * Whether the spec still contains the confirmation that started the recovery. Referring to the same snapshot in a
  * different way counts as a new confirmation.
  */
-const isStillConfirmed = (
-  confirmation: EtcdQuorumRecovery | undefined,
-  { slot, clusterID, stored, source }: Recovery,
-): boolean => {
+const isStillConfirmed = ({ quorum, observed }: Bootstrapped, { slot, clusterID, stored }: Recovery): boolean => {
+  const confirmation = quorum.spec.recovery;
   if (confirmation?.acceptDataLoss !== true) return false;
   if (stored === undefined) return isSameConfirmation({ survivor: slot.member.name, clusterID }, confirmation);
   if (stored.name !== undefined) return isSameConfirmation({ snapshot: stored.name, clusterID }, confirmation);
-  return (
-    isSameConfirmation({ uri: source, clusterID }, confirmation) &&
-    isSameLocation(stored.location, readLocation(confirmation.source ?? {}))
-  );
+  // Corrected backup settings restart a recovery from the cluster's own archive, but a missing schedule does not.
+  const location = readSource(confirmation.source ?? {}, clusterID, observed.archive ?? { location: stored.location });
+  return confirmation.clusterID === clusterID && isSameLocation(stored.location, location);
 };
 
 /** Compares key by key, since the API server may return the keys in another order. */
@@ -182,8 +180,7 @@ const seedMessages = ({ slot: { member }, stored, source }: Recovery): SeedMessa
   ...(stored === undefined
     ? {}
     : {
-        failing:
-          'the lost cluster is untouched: fix the cause, choose another snapshot in spec.recovery, or remove spec.recovery',
+        failing: `the lost cluster is untouched: fix the cause, choose another ${stored.location.archive === undefined ? 'snapshot' : 'target or source'} in spec.recovery, or remove spec.recovery`,
       }),
 });
 
@@ -197,23 +194,31 @@ const bumpOf = ({ lastRevision, revision }: Recovery): bigint => revisionBump(la
  * stopped, because a member may have come back in the meantime, and the revision of a snapshot given by location is
  * known only now. Without a manifest the revision stays unknown, and the recovery proceeds as confirmed.
  */
-const rejectIfSurvivorIsNewer = (s: ClusterState, { source }: Recovery, revision: bigint): Step | undefined => {
+const rejectIfSurvivorIsNewer = (s: ClusterState, { source, stored }: Recovery, revision: bigint): Step | undefined => {
   const [best] = eligibleSurvivors(s);
   if (best === undefined || revision === 0n || best.revision <= revision) return undefined;
   const { name } = best.slot.member;
+  const target = stored?.location.archive;
+  const later =
+    target === undefined || target.latest === true ? '' : ', and go back to that target with an EtcdRestore afterwards';
   return {
     do: 'AskHuman',
     reason: 'RecoveryRefused',
-    message: `${source} has data up to revision ${revision}, and ${name} up to ${best.revision}, so more data would be lost than necessary; the lost cluster is untouched. Set survivor: ${name} in spec.recovery instead of the snapshot; or, if the data of ${name} is unusable, delete its volume and its Pod`,
+    message: `${source} has data up to revision ${revision}, and ${name} up to ${best.revision}, so more data would be lost than necessary; the lost cluster is untouched. Set survivor: ${name} in spec.recovery instead of the ${sourceNoun(stored?.location)}${later}; or, if the data of ${name} is unusable, delete its volume and its Pod`,
   };
 };
 
 /**
- * Without a hash, only etcd can tell whether a file is usable, so it opens the data before the lost cluster is fenced.
+ * Only etcd can tell whether a file without a hash, or one that was folded from an archive, is usable, so it opens the
+ * data before the lost cluster is fenced.
+ *
  * The login is optional, because the controller cannot store another root password until there is a quorum again.
  */
-const checksFor = ({ skipHashCheck }: StoreLocation): { readonly opened?: true; readonly loginOptional?: true } =>
-  skipHashCheck === true ? { opened: true, loginOptional: true } : {};
+const checksFor = ({
+  skipHashCheck,
+  archive,
+}: StoreLocation): { readonly opened?: true; readonly loginOptional?: true } =>
+  skipHashCheck === true || archive !== undefined ? { opened: true, loginOptional: true } : {};
 
 const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, incarnation, source, clusterID, stored } = recovery;
@@ -245,6 +250,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     revision,
     snapshot,
     ...(stored === undefined ? {} : omitUndefined({ takenAt, sourceClusterID })),
+    ...(stored?.location.archive === undefined ? {} : { archive: { compared: next.opened !== undefined } }),
   };
 };
 
@@ -252,13 +258,20 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
 const isUnrelated = (s: ClusterState, { stored, sourceClusterID, revision }: Recovery): boolean =>
   stored !== undefined && stored.name === undefined && !isOwnSnapshot(s, { clusterID: sourceClusterID, revision });
 
+/** An in-memory member fetches the data again, and must get what was verified even if the archive has grown since. */
+const pinTarget = (location: StoreLocation, { revision, sourceClusterID }: Recovery): StoreLocation => {
+  if (location.archive === undefined) return location;
+  const clusterID = sourceClusterID ?? location.archive.clusterID;
+  return { ...location, archive: { revision: String(revision), ...omitUndefined({ clusterID }) } };
+};
+
 const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, clusterID, revision } = recovery;
   const fill =
     recovery.stored === undefined
       ? undefined
       : {
-          location: recovery.stored.location,
+          location: pinTarget(recovery.stored.location, recovery),
           sha256: recovery.stored.sha256,
           clusterToken: clusterTokenOf(recovery),
           bump: bumpOf(recovery),
@@ -287,7 +300,13 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
   }
   const last = recovery.lastRevision === undefined ? undefined : { revision: recovery.lastRevision };
   const unrelated = isUnrelated(s, recovery) || undefined;
-  const lostData = describeDataLoss({ revision, takenAt: recovery.takenAt, last, unrelated });
+  const lostData = describeDataLoss({
+    revision,
+    takenAt: recovery.takenAt,
+    last,
+    unrelated,
+    noun: sourceNoun(recovery.stored?.location),
+  });
   return {
     do: 'CompleteRecovery',
     clusterID: next.clusterId,
@@ -307,8 +326,7 @@ export const recoverQuorum: Rule<Bootstrapped> = {
     const { slot, source, step, stored } = recovery;
     if (step === 'fencing' || step === 'filling') {
       if (observed.membership.known) return abandon(recovery, 'the cluster has regained quorum');
-      if (!isStillConfirmed(quorum.spec.recovery, recovery))
-        return abandon(recovery, 'spec.recovery was removed or changed');
+      if (!isStillConfirmed(s, recovery)) return abandon(recovery, 'spec.recovery was removed or changed');
     }
     if (step === 'filling') return seedVolume(s, recovery);
     const kept = slot.member.volumes.find((volume) => volume.name === source);

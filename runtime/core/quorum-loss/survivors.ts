@@ -1,8 +1,10 @@
-/** Determines what remains after quorum loss: responding members, stored snapshots, and the last known revision. */
+/** Determines what remains after quorum loss: responding members, backups, and the last known revision. */
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
+import { archivedRevisions, isRevision } from '../store/sources.ts';
+import { locationName } from '../store/stores.ts';
 
 export type Survivor = {
   readonly slot: Slot;
@@ -73,6 +75,27 @@ export const isOwnSnapshot = (
 export const findSnapshots = (s: ClusterState): readonly KnownSnapshot[] =>
   (s.observed.snapshots ?? []).filter((snapshot) => isOwnSnapshot(s, snapshot)).toSorted(byRevision);
 
+/** The end of the newest restorable window. It is a lower bound, because the archiver may have stored more since. */
+export type ArchiveEnd = { readonly uri: string; readonly revision: bigint; readonly time: string };
+
+/** Undefined unless the cluster's archive is known to have restorable data of this cluster ID. */
+export const findArchiveEnd = ({ observed: { archive }, clusterID }: ClusterState): ArchiveEnd | undefined => {
+  const last = archive?.status?.clusterID === clusterID ? archive?.status?.windows?.at(-1) : undefined;
+  return archive === undefined || last === undefined || !isRevision(last.toRevision)
+    ? undefined
+    : { uri: locationName(archive.location), revision: BigInt(last.toRevision), time: last.to };
+};
+
+/**
+ * A survivor wins a tie, because its data needs no download. A snapshot loses it, because the archive may be further
+ * ahead than observed.
+ */
+export const isArchiveAhead = (
+  { revision }: ArchiveEnd,
+  survivor: bigint | undefined,
+  snapshot: bigint | undefined,
+): boolean => (survivor === undefined || revision > survivor) && (snapshot === undefined || revision >= snapshot);
+
 export type LastKnownRevision = {
   readonly revision: bigint;
   /** When a member was observed at this revision, in RFC 3339 format. Absent if the revision comes from a record. */
@@ -97,6 +120,7 @@ export const lastKnownRevision = (s: ClusterState): LastKnownRevision | undefine
     ...survivors.map(({ revision }) => ({ revision: BigInt(revision) })),
     ...findSurvivors(s).map(({ revision }) => ({ revision })),
     ...findSnapshots(s).map(({ revision }) => ({ revision })),
+    ...archivedRevisions(s.observed.archive, s.clusterID).map((revision) => ({ revision })),
     ...s.slots
       .flatMap(({ member }) => member.volumes)
       .flatMap(({ clusterID, revisionFloor }) =>

@@ -1,18 +1,29 @@
-/** Records a quorum loss: when it started, and which members and snapshots still have data. */
+/** Records a quorum loss: when it started, and which members and backups still have data. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Topic } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { isSameConfirmation, toRecordedConfirmation } from '../quorum-loss/confirmation.ts';
-import { findSnapshots, findSurvivors, lastKnownRevision } from '../quorum-loss/survivors.ts';
+import {
+  type ArchiveEnd,
+  findArchiveEnd,
+  findSnapshots,
+  findSurvivors,
+  isArchiveAhead,
+  lastKnownRevision,
+} from '../quorum-loss/survivors.ts';
 
 const MAX_SNAPSHOTS_SHOWN = 3;
 
 /** Both lists are sorted by descending revision. The survivor wins a tie, because its data needs no download. */
 const mostRecentSource = (
+  archive: ArchiveEnd | undefined,
   [survivor]: EtcdQuorumStatus['survivors'] & object = [],
   [snapshot]: EtcdQuorumStatus['snapshots'] & object = [],
 ): EtcdQuorumStatus['furthest'] => {
+  const [survived, stored] = [survivor, snapshot].map((one) => one && BigInt(one.revision));
+  if (archive !== undefined && isArchiveAhead(archive, survived, stored))
+    return { kind: 'Archive', name: archive.uri, revision: String(archive.revision) };
   if (survivor !== undefined && (snapshot === undefined || BigInt(survivor.revision) >= BigInt(snapshot.revision))) {
     return { kind: 'Survivor', name: survivor.member, revision: survivor.revision };
   }
@@ -26,7 +37,7 @@ const mostRecentSource = (
 export const buildLossStatus = (
   s: ClusterState,
   about: Topic | undefined,
-): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'furthest'> => {
+): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'archive' | 'furthest'> => {
   const { status, spec } = s.quorum ?? {};
   const isLost = about === 'QuorumLost' || about === 'DataLost';
   // While a snapshot is being downloaded, the old members keep running, and an unreachable one may come back.
@@ -65,11 +76,12 @@ export const buildLossStatus = (
         learner: isLearner,
       }))
     : status?.survivors;
-  const furthest = mostRecentSource(survivors, snapshots);
+  const archive = findArchiveEnd(s);
+  const furthest = mostRecentSource(archive, survivors, snapshots);
   return {
     loss,
     ...(survivors === undefined || survivors.length === 0 ? {} : { survivors }),
     ...(snapshots.length === 0 ? {} : { snapshots }),
-    ...omitUndefined({ furthest }),
+    ...omitUndefined({ archive: archive && { ...archive, revision: String(archive.revision) }, furthest }),
   };
 };

@@ -114,6 +114,7 @@ const essentialFields = (status: EtcdQuorumStatus) => ({
   externalAccess: status.externalAccess,
   survivors: status.survivors,
   snapshots: status.snapshots,
+  archive: status.archive,
   conditions: (status.conditions ?? []).map(({ type, status: value, reason }) => [type, value, reason] as const),
 });
 

@@ -9,6 +9,8 @@ import { adviceClause } from '../../../api/password-clients.ts';
 import { pluralize } from '../../../api/pluralize.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
+import { describeVerified, verifiedNoun } from '../restore/restore-report.ts';
+import { describePoint } from '../store/sources.ts';
 
 /**
  * Steps that start, finish or abandon a recovery, restore or deletion. They tend to follow a long incident, when the
@@ -159,7 +161,9 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         message:
           step.stored === undefined
             ? `recovery confirmed, recovering from ${step.target} at revision ${step.revision}: cluster ${step.clusterID} is discarded, including any data that only the other members had`
-            : `recovery confirmed, recovering from snapshot ${step.stored.name === undefined ? step.source : `${step.stored.name} (${step.source})`}: once the snapshot is verified, cluster ${step.clusterID} is discarded, including all data written since the snapshot`,
+            : step.stored.location.archive !== undefined
+              ? `recovery confirmed, recovering from archive ${step.source}: once its data is verified, cluster ${step.clusterID} is discarded, including all later writes`
+              : `recovery confirmed, recovering from snapshot ${step.stored.name === undefined ? step.source : `${step.stored.name} (${step.source})`}: once the snapshot is verified, cluster ${step.clusterID} is discarded, including all data written since the snapshot`,
       };
     case 'Fence':
       return {
@@ -168,6 +172,17 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         message: `stopping these Pods of the lost cluster and keeping their volumes: ${step.pods.map(({ name }) => name).join(', ')}`,
       };
     case 'AdvanceRecovery':
+      if (step.archive !== undefined) {
+        const { compared } = step.archive;
+        const check = compared
+          ? 'verified'
+          : 'etcd opened it, but its keys were not verified because no known root password is valid for it';
+        return {
+          type: compared ? 'Normal' : 'Warning',
+          reason: 'Recovering',
+          message: `the archived data was restored alongside the lost cluster (${describePoint(step.revision ?? '?', step.takenAt)}) and ${check}`,
+        };
+      }
       return step.to === 'fencing'
         ? {
             type: 'Normal',
@@ -209,7 +224,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       return {
         type: 'Normal',
         reason: 'RestoreVerifying',
-        message: `the snapshot is valid: ${step.verified.keys} keys at revision ${step.verified.revision}, SHA-256 ${step.verified.sha256}`,
+        message: `the ${verifiedNoun(step.verified)} is valid: ${describeVerified(step.verified)}, SHA-256 ${step.verified.sha256}`,
       };
     case 'BeginCutOver':
       return {

@@ -24,6 +24,7 @@ import {
   type NodeLoss,
   seedNodeLoss,
 } from '../repair/lost-nodes.ts';
+import { archivedRevisions } from '../store/sources.ts';
 import { findClusterBlocker, isStillRequested, nextRestore, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
@@ -45,6 +46,8 @@ const PERMANENT_FAILURES: readonly Reason[] = [
   'SnapshotMissing',
   'SnapshotNotOpened',
   'SnapshotNotEncrypted',
+  'ArchiveTargetUnavailable',
+  'ArchiveDamaged',
   'AuthCredentialsRejected',
   'AuthRequiredNotConfigured',
   'VolumeFull',
@@ -101,6 +104,10 @@ const highestKnownRevision = (s: ClusterState): bigint =>
       ),
     ]),
   );
+
+/** The archive is ahead of the members if their volumes were rolled back, and clients have seen those revisions too. */
+const chooseBump = (s: ClusterState): bigint =>
+  revisionBump(maxRevision([highestKnownRevision(s), ...archivedRevisions(s.observed.archive, s.clusterID)]), 0n);
 
 type Failure = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
 
@@ -280,7 +287,7 @@ const begin = (s: Listed): Step | undefined => {
     target: slot.member.name,
     uri: restore.source.uri,
     clusterID: s.clusterID,
-    bump: revisionBump(highestKnownRevision(s), 0n),
+    bump: chooseBump(s),
   };
 };
 
@@ -293,7 +300,7 @@ const retryOnAnotherNode = (s: ClusterState, { target }: Restoring) =>
     do: 'PrepareElsewhere',
     target,
     why,
-    bump: revisionBump(highestKnownRevision(s), 0n),
+    bump: chooseBump(s),
   }));
 
 /** Whether the prepared volume is on an unavailable node, in which case the cluster must not be stopped for it. */
@@ -344,9 +351,16 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
   if (next.opened === undefined) {
     return abandon(s, record, { reason: 'RestoreFailed', why: 'the data was restored, but etcd did not open it' });
   }
+  const time = source.is === 'known' && source.location.archive !== undefined ? next.takenAt : undefined;
   return {
     do: 'RecordVerified',
-    verified: { revision: next.revision, sha256: next.sha256, sizeBytes: next.snapshotBytes, ...next.opened },
+    verified: {
+      revision: next.revision,
+      sha256: next.sha256,
+      sizeBytes: next.snapshotBytes,
+      ...next.opened,
+      ...omitUndefined({ time }),
+    },
   };
 };
 

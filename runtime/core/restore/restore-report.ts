@@ -13,6 +13,7 @@ import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
+import { describePoint } from '../store/sources.ts';
 import { findClusterBlocker, findRestoreBlocker, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 
@@ -42,6 +43,17 @@ type RestoreState = {
   readonly message: string;
 };
 
+type Verified = { readonly keys: bigint | string; readonly revision: bigint | string; readonly time?: string };
+
+export const verifiedNoun = ({ time }: Verified): string => (time === undefined ? 'snapshot' : 'archived data');
+
+export const describeVerified = ({ keys, revision, time }: Verified): string =>
+  `${keys} keys at ${describePoint(revision, time)}`;
+
+/** The URI of an archive has only the requested target, so the point that it resolved to is added. */
+const describeRestored = ({ uri = 'the snapshot', verified }: Pick<EtcdRestoreStatus, 'uri' | 'verified'>): string =>
+  verified?.time === undefined ? uri : `${uri} (${describePoint(verified.revision, verified.time)})`;
+
 /** Describes the data that is missing from the restored cluster, or undefined if the revisions are unknown. */
 export const describeLostData = ({
   lostClusterID,
@@ -51,15 +63,16 @@ export const describeLostData = ({
   if (revisionBefore === undefined || verified === undefined) return undefined;
   const [before, snapshot] = [BigInt(revisionBefore), BigInt(verified.revision)];
   if (verified.clusterID !== lostClusterID) {
-    return `all data of cluster ${lostClusterID}, up to revision ${before}; the snapshot is from ${verified.clusterID === undefined ? 'an unknown cluster' : `cluster ${verified.clusterID}`}`;
+    return `all data of cluster ${lostClusterID}, up to revision ${before}; the ${verifiedNoun(verified)} is from ${verified.clusterID === undefined ? 'an unknown cluster' : `cluster ${verified.clusterID}`}`;
   }
-  return before > snapshot ? `revisions ${snapshot + 1n} to ${before} of cluster ${lostClusterID}` : 'nothing';
+  const since = verified.time === undefined ? '' : `, written since ${verified.time}`;
+  return before > snapshot ? `revisions ${snapshot + 1n} to ${before} of cluster ${lostClusterID}${since}` : 'nothing';
 };
 
-const complete = (uri: string | undefined): RestoreState => ({
+const complete = (restored: Pick<EtcdRestoreStatus, 'uri' | 'verified'>): RestoreState => ({
   phase: 'Complete',
   reason: 'RestoreComplete',
-  message: `all members are serving the data of ${uri ?? 'the snapshot'}; to delete the volumes with the replaced data, delete this EtcdRestore`,
+  message: `all members are serving the data of ${describeRestored(restored)}; to delete the volumes with the replaced data, delete this EtcdRestore`,
 });
 
 const finishedState = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): RestoreState => {
@@ -77,11 +90,11 @@ const finishedState = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved)
       (status?.phase === 'Running' || status?.phase === 'Updating') &&
       (status.readyMembers ?? 0) >= (spec?.replicas ?? 0));
   return isComplete
-    ? complete(past.uri)
+    ? complete(past)
     : {
         phase: 'Joining',
         reason: 'Restoring',
-        message: `the cluster is serving the data of ${past.uri}; scaling up to ${spec?.replicas} members`,
+        message: `the cluster is serving the data of ${describeRestored(past)}; scaling up to ${spec?.replicas} members`,
       };
 };
 
@@ -122,7 +135,7 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
   return {
     phase: 'Verifying',
     reason,
-    message: `the snapshot is valid, with ${of.verified.keys} keys at revision ${of.verified.revision}; ${why}`,
+    message: `the ${verifiedNoun(of.verified)} is valid, with ${describeVerified(of.verified)}; ${why}`,
   };
 };
 
@@ -153,7 +166,7 @@ const restoreState = (observed: RestoreObserved): RestoreState => {
   if (past !== undefined) return finishedState(past, observed);
   if (restoring?.restoreUID === observed.uid) return activeState(restoring, observed);
   // The EtcdQuorum and its record were deleted, but this status still shows that the restore completed.
-  if (observed.status.after !== undefined) return complete(observed.status.uri);
+  if (observed.status.after !== undefined) return complete(observed.status);
   if (observed.original !== undefined) {
     const { phase, ready } = recreatedOutcome('EtcdRestore', observed.original);
     return { phase, reason: ready.reason, message: ready.message };

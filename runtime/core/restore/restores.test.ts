@@ -27,7 +27,10 @@ describe('the source of an EtcdRestore that names an EtcdSnapshot', () => {
   });
   const keysOf = (snapshot: EtcdSnapshot, named?: string): string | undefined => {
     const encryption = named === undefined ? {} : { encryption: { keySecretRef: { name: named } } };
-    const source = resolveSource({ source: { snapshotRef: { name: 'last' }, ...encryption } }, snapshot);
+    const source = resolveSource(
+      { clusterID: 'c1', source: { snapshotRef: { name: 'last' }, ...encryption } },
+      snapshot,
+    );
     return source.is === 'known' ? source.location.encryption?.keySecretRef.name : source.why;
   };
 
@@ -45,7 +48,7 @@ describe('the source of an EtcdRestore that names two stores', () => {
       pvc: { claimName: 'backups', subPath: 'a' },
       s3: { endpoint: 'https://s3', bucket: 'b', key: 'a' },
     };
-    const found = resolveSource({ source }, undefined);
+    const found = resolveSource({ clusterID: 'c1', source }, undefined);
     assert.ok(found.is === 'unknown' && found.never);
     assert.match(found.why, /^spec\.source must have exactly one of s3 and pvc/);
   });

@@ -8,21 +8,22 @@ import type { Observed, ObservedRestore, RestoreSource } from '../cluster/observ
 import type { ClusterState } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import { knownSnapshot } from '../store/known-snapshots.ts';
-import { locationName, readLocation } from '../store/stores.ts';
+import { type OwnArchive, readSource, sourceURI } from '../store/sources.ts';
 
 export type Restoring = EtcdQuorumRestoring;
 
-/** The location of the snapshot that an EtcdRestore refers to, or why it is unknown. */
+/** The location of the snapshot or archive that an EtcdRestore refers to, or why it is unknown. */
 export const resolveSource = (
-  { source }: Pick<EtcdRestoreSpec, 'source'>,
+  { source, clusterID }: Pick<EtcdRestoreSpec, 'source' | 'clusterID'>,
   snapshot: EtcdSnapshot | undefined,
+  archive?: OwnArchive,
 ): RestoreSource => {
   const { snapshotRef, encryption } = source;
   if (snapshotRef === undefined) {
-    const location = readLocation(source);
+    const location = readSource(source, clusterID, archive);
     return location.kind === 'unclear'
       ? { is: 'unknown', reason: 'RestoreRefused', why: `spec.source ${location.why}`, never: true }
-      : { is: 'known', location, uri: locationName(location) };
+      : { is: 'known', location, uri: sourceURI(location) };
   }
   const unknown = (why: string, never: boolean): RestoreSource => ({
     is: 'unknown',

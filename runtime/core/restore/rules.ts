@@ -4,6 +4,7 @@
  * member could vote with different data under the same cluster ID, which etcd would not detect.
  */
 import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { clearAttempt, isVolumeOutdated, recordIfBootstrapped } from '../bootstrap/rules.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
@@ -13,7 +14,8 @@ import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes, checkMemberSpecs } from '../pods/member-predicates.ts';
 import { isTerminatingOnUnavailableNode } from '../repair/lost-nodes.ts';
 import type { StoreLocation } from '../store/location.ts';
-import { locationName, readLocation } from '../store/stores.ts';
+import { sourceURI } from '../store/sources.ts';
+import { readLocation } from '../store/stores.ts';
 import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
 import { isAboveSeenRevisions, REVISION_BUMP, restoreRecord, seedPodName } from './seeding.ts';
 
@@ -68,7 +70,7 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
   if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
   const slot = s.slots.find(({ member }) => !member.deleting);
   if (slot === undefined) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
-  return checkMemberSpecs([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: locationName(location) };
+  return checkMemberSpecs([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: sourceURI(location) };
 };
 
 /** Deletes the Pods, then the volumes, and finally the record that identifies them as belonging to this restore. */
@@ -81,7 +83,7 @@ const abandon = ({ slot: { member }, step }: Restore, why: string): Step => {
 
 const seedMessages = ({ slot: { member } }: Restore, location: StoreLocation): SeedMessages => ({
   reason: 'Restoring',
-  filling: `restoring ${locationName(location)} to the volume of ${member.name}`,
+  filling: `restoring ${sourceURI(location)} to the volume of ${member.name}`,
   starting: `${member.name} is starting with the restored data`,
   failing:
     'if the source is wrong, correct spec.bootstrap.restore.source, which can be changed until the cluster has bootstrapped',
@@ -94,8 +96,8 @@ const describeSpecChange = (
   location: StoreLocation,
 ): string | undefined => {
   const { member } = slot;
-  if (s.quorum?.status.operation?.recovery?.source !== locationName(location))
-    return 'the spec now names another snapshot';
+  if (s.quorum?.status.operation?.recovery?.source !== sourceURI(location))
+    return `the spec now names another ${location.archive === undefined ? 'snapshot' : 'archive or target'}`;
   if (isVolumeOutdated(slot)) return `the storage spec of ${member.name} has changed`;
   const filling = member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
   const { problem, createdFrom } = filling?.seed ?? {};
@@ -128,7 +130,9 @@ const filling = (s: ClusterState, restore: Restore, location: StoreLocation): St
     clusterToken,
   };
   const next = awaitSeed(s, restore, seedMessages(restore, location), createSeedPod, restartOnNodeLoss(s, restore));
-  return 'do' in next ? next : { do: 'AdvanceRestore', revision: next.revision, snapshot: next.sha256 };
+  if ('do' in next) return next;
+  const takenAt = location.archive === undefined ? undefined : next.takenAt;
+  return { do: 'AdvanceRestore', revision: next.revision, snapshot: next.sha256, ...omitUndefined({ takenAt }) };
 };
 
 const startRestoredMember = (s: ClusterState, restore: Restore, location: StoreLocation): Step => {

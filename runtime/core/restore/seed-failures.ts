@@ -18,6 +18,8 @@ const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
   SnapshotNotEncrypted: 'SnapshotNotEncrypted',
   SnapshotKeyUnusable: 'SnapshotKeyUnusable',
   SnapshotNotOpened: 'SnapshotNotOpened',
+  ArchiveTargetUnavailable: 'ArchiveTargetUnavailable',
+  ArchiveDamaged: 'ArchiveDamaged',
   AuthCredentialsRejected: 'AuthCredentialsRejected',
   AuthRequiredNotConfigured: 'AuthRequiredNotConfigured',
   VolumeTooSmall: 'VolumeFull',
@@ -41,7 +43,7 @@ export const seedFailure = (message: string | undefined): Reason => {
   const reason = REASONS_BY_PREFIX[parsePrefix(message) ?? ''];
   if (reason !== undefined) return reason;
   // These steps run etcd's binaries with the memory limit from the spec, which the user can raise. The agent's limit is
-  // fixed.
+  // another field, which the message names.
   if (/^(unpack|opened|survivor|restore) ended with \d+: OOMKilled: /.test(message)) return 'OutOfMemory';
   // Go exits with 2 after a panic, which is how etcdutl reacts to a database with damaged pages.
   if (/^(unpack|restore) ended with 2: /.test(message)) return 'SnapshotNotOpened';

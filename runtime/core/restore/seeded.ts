@@ -26,6 +26,7 @@ const BAD_SNAPSHOT_REASONS: readonly Reason[] = [
   'SnapshotHashMissing',
   'SnapshotFormatUnsupported',
   'SnapshotNotEncrypted',
+  'ArchiveDamaged',
 ];
 
 export type Seeded = { readonly slot: Slot; readonly incarnation: string };
@@ -98,7 +99,8 @@ export const awaitSeed = (
     const reason = seedFailure(problem);
     const requeueAfterMs = BAD_SNAPSHOT_REASONS.includes(reason) ? BAD_SNAPSHOT_RETRY_MS : SEED_RETRY_MS;
     const why = `Pod ${seed.name}: ${problem ?? 'terminated without a report'}${hint}`;
-    return s.observed.now - seed.createdAt < requeueAfterMs
+    // Folding an archive can take longer than the delay, which would leave no time to report the failure.
+    return s.observed.now - (seed.seed?.failedAt ?? seed.createdAt) < requeueAfterMs
       ? wait(reason, why, RETRY_MS)
       : { do: 'DeletePods', reason, why, pods: [named(seed)] };
   }

@@ -92,6 +92,16 @@ export type Seeding = {
 export const restoreRecord = (location: StoreLocation, restartHash: string): string =>
   JSON.stringify([location, restartHash]);
 
+/**
+ * The agent itself writes the database that results from an archive, so etcd has to open and hash it. The login that
+ * this takes is required, because the controller could not manage the new cluster without that password either.
+ */
+export const bootstrapSource = (location: StoreLocation): SeedSource => ({
+  from: 'snapshot',
+  location,
+  ...(location.archive === undefined ? {} : { opened: true }),
+});
+
 /** The environment variable that passes the restore request to the agent as JSON. It contains no secrets. */
 export const RESTORE_REQUEST_ENV = 'ETCD_OPERATOR_RESTORE';
 

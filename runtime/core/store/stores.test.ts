@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { DEFAULT_INSTALLATION } from './installation.ts';
 import type { StoreFields } from './location.ts';
-import { locationName, locationNameFromFields, readLocation, storeAccess, toStoreFields } from './stores.ts';
+import { writtenSourceURI } from './sources.ts';
+import { locationName, readLocation, storeAccess, toStoreFields } from './stores.ts';
 
 const bucket = { endpoint: 'https://s3', bucket: 'b', key: 'etcd/x.db' };
 const volume = { claimName: 'backups', subPath: 'etcd/x.db' };
@@ -28,7 +29,7 @@ describe('a snapshot location', () => {
     for (const fields of [{}, { encryption }, { s3: bucket, pvc: volume }]) {
       const why = 'must have exactly one of s3 and pvc; set the one you want and remove the others';
       assert.deepEqual(readLocation(fields), { kind: 'unclear', why });
-      assert.equal(locationNameFromFields(fields), undefined);
+      assert.equal(writtenSourceURI(fields), undefined);
     }
   });
 });

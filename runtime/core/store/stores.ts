@@ -33,26 +33,26 @@ export const readLocation = (fields: StoreFields): StoreLocation | InvalidLocati
     const why = `must have exactly one of ${kinds.join(' and ')}; set the one you want and remove the others`;
     return { kind: 'unclear', why };
   }
-  const { encryption, skipHashCheck } = fields;
-  return { kind, ...fields[kind], ...omitUndefined({ encryption, skipHashCheck }) } as StoreLocation;
+  const { encryption, skipHashCheck, archive } = fields;
+  return { kind, ...fields[kind], ...omitUndefined({ encryption, skipHashCheck, archive }) } as StoreLocation;
 };
 
 /** The inverse of {@link readLocation}. */
-export const toStoreFields = ({ kind, encryption, skipHashCheck, ...settings }: StoreLocation): StoreFields => ({
+export const toStoreFields = ({
+  kind,
+  encryption,
+  skipHashCheck,
+  archive,
+  ...settings
+}: StoreLocation): StoreFields => ({
   [kind]: settings,
-  ...omitUndefined({ encryption, skipHashCheck }),
+  ...omitUndefined({ encryption, skipHashCheck, archive }),
 });
 
 /** The display form of a location: `s3://bucket/key` or `pvc://CLAIM_NAME/path`. */
 export const locationName = (location: StoreLocation): string => {
   const { uri, key = '' } = storeOf(location);
   return `${uri}/${key}`;
-};
-
-/** The {@link locationName} for API fields, or undefined if they do not specify exactly one store. */
-export const locationNameFromFields = (fields: StoreFields): string | undefined => {
-  const location = readLocation(fields);
-  return location.kind === 'unclear' ? undefined : locationName(location);
 };
 
 /** Directory with the encryption keys, one file per Secret entry. */
