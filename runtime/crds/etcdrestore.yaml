@@ -29,8 +29,8 @@ spec:
         openAPIV3Schema:
           description: >-
             EtcdRestore replaces the data of a running EtcdCluster in the same namespace with a snapshot, or with a
-            point in time from a continuous backup. The operator
-            verifies the data first, while the cluster keeps serving. The spec is immutable, so create a new
+            point in time from a continuous backup. The operator verifies the data first, while the cluster keeps
+            serving. The spec is immutable, so create a new
             EtcdRestore for each restore. Deleting it before the Joining phase cancels the restore and returns the
             cluster to its previous data. From Joining on, the restore cannot be undone, and deleting it deletes the
             volumes with the replaced data once all members are serving, unless storage.retention is Retain.

@@ -91,6 +91,10 @@ const failsInPlace = (reason: string, message: string, setup: (harness: Harness)
   skipCrashes: true,
 });
 
+const bootstrapAt = (revision: string) => ({
+  bootstrap: { restore: { source: { pvc: { claimName: 'backups', subPath: KEY }, archive: { revision } } } },
+});
+
 export const archiveSourceScenarios: readonly Scenario[] = [
   recovers(''),
   recovers('Memory'),
@@ -139,18 +143,15 @@ export const archiveSourceScenarios: readonly Scenario[] = [
   }),
   {
     name: 'bootstraps from an archive that etcd has opened, and starts over if the target changes',
-    setup: applyFromSnapshot(1),
+    setup: async (harness) => {
+      await applyFromSnapshot(1)(harness);
+      harness.edit(bootstrapAt('1'));
+      await harness.until((one) => fetchedTarget(activeSeedPod(one))?.revision === '1', 'the target is fetched');
+      const steps = activeSeedPod(harness)?.spec?.initContainers?.map(({ name }) => name);
+      assert.deepEqual(steps, ['fetch', 'unpack', 'opened', 'check', 'restore']);
+    },
     run: async (harness) => {
-      for (const revision of ['1', '2']) {
-        harness.edit({
-          bootstrap: { restore: { source: { pvc: { claimName: 'backups', subPath: KEY }, archive: { revision } } } },
-        });
-        await harness.until((one) => fetchedTarget(activeSeedPod(one))?.revision === revision, 'the target is fetched');
-      }
-      assert.deepEqual(
-        activeSeedPod(harness)?.spec?.initContainers?.map(({ name }) => name),
-        ['fetch', 'unpack', 'opened', 'check', 'restore'],
-      );
+      harness.edit(bootstrapAt('2'));
       harness.kubelet.holdSeedPods(undefined);
       await harness.settled();
     },

@@ -154,7 +154,7 @@ export type Harness = {
   ignoreCluster(clusterID: string): void;
   /** Registers the client URLs of members that run without a Pod, which can also serve the member list. */
   addExternalMembers(urls: readonly string[]): void;
-  /** Creates an EtcdRestore for the snapshot that is stored under `key`. */
+  /** Creates an EtcdRestore for this source, or for the snapshot that is stored under this key. */
   restore(name: string, source: string | EtcdRestore['spec']['source'], clusterID?: string): void;
   close(): void;
 };

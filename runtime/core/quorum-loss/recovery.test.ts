@@ -10,6 +10,7 @@ import type { Step } from '../cluster/steps.ts';
 import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
 import { buildLossStatus } from '../report/loss.ts';
+import { awaitSeed } from '../restore/seeded.ts';
 import { REVISION_BUMP, revisionBump } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -546,6 +547,26 @@ describe("a recovery from the cluster's own archive", () => {
     const step = whileFilling();
     assert.ok(step?.do === 'Seed' && step.source.from === 'snapshot');
     assert.deepEqual([step.source.opened, step.source.loginOptional, step.bump], [true, true, REVISION_BUMP + 50n]);
+  });
+
+  it('reports the failure of a long fold before it retries', () => {
+    const s = setup(LOST);
+    const [slot] = s.slots;
+    assert.ok(slot?.pod);
+    const { pod, member } = slot;
+    const next = (agoMs: number) => {
+      const seed = {
+        state: 'failed',
+        report: undefined,
+        problem: 'OOMKilled',
+        failedAt: s.observed.now - agoMs,
+      } as const;
+      const pods = [{ ...pod, name: 'demo-0-nnnnn-seed', phase: 'Failed', createdAt: 0, seed } as const];
+      const seeded = { slot: { ...slot, member: { ...member, pods } }, incarnation: 'nnnnn' };
+      const step = awaitSeed(s, seeded, { reason: 'Recovering', filling: '', starting: '' }, begin(), begin);
+      return 'do' in step && step.do;
+    };
+    assert.deepEqual([next(1_000), next(31_000)], ['Wait', 'DeletePods']);
   });
 
   it('restarts for another target or corrected backup settings, but not for a missing schedule', () => {

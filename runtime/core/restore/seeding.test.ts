@@ -9,7 +9,7 @@ const SPEC_IMAGE = 'registry.example.org/tenant/etcd:v3.6.17';
 const secrets = { credentialsSecretRef: { name: 's3' }, caBundleSecretRef: { name: 'ca' } };
 const bucket: LocationOf<'s3'> = { kind: 's3', endpoint: 'https://s3', bucket: 'b', key: 'k.db' };
 
-const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage']['medium'] = '') => {
+const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage']['medium'] = '', memory = '1Gi') => {
   const { spec } = seedPod({
     namespace: 'shop',
     member: 'orders-0',
@@ -25,7 +25,10 @@ const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage'][
       clusterName: 'orders',
       version: '3.6.17',
       storage: { medium, retention: 'Delete' },
-      template: { metadata: {}, spec: { containers: [{ name: CONTAINER, image: SPEC_IMAGE }] } },
+      template: {
+        metadata: {},
+        spec: { containers: [{ name: CONTAINER, image: SPEC_IMAGE, resources: { limits: { memory } } }] },
+      },
       ...(medium === 'Memory' ? {} : { volumeClaimTemplate: { metadata: {}, spec: {} } }),
     },
   });
@@ -68,4 +71,11 @@ describe('the seed Pod for a snapshot', () => {
     const pod = podFrom({ ...bucket, serviceAccountName: 'backup' }, 'Memory');
     assert.equal(pod.serviceAccountName, undefined);
   });
+});
+
+test('fetching from an archive may use as much memory as a member, and no less than fetching a snapshot', () => {
+  const limit = (location: LocationOf<'s3'>, memory: string) =>
+    podFrom(location, '', memory).all[0]?.resources?.limits?.memory;
+  const archive = { ...bucket, archive: { latest: true } };
+  assert.deepEqual([limit(bucket, '4Gi'), limit(archive, '4Gi'), limit(archive, '128Mi')], ['512Mi', '4Gi', '256Mi']);
 });

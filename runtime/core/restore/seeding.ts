@@ -7,7 +7,7 @@
 import type { Container, Pod, ResourceRequirements, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
-import { helperResources } from '../../../api/helper-resources.ts';
+import { foldResources, helperResources } from '../../../api/helper-resources.ts';
 import {
   ANNOTATIONS,
   CONTAINER,
@@ -22,6 +22,7 @@ import {
   seedPodNameFor,
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { quantityToNumber } from '../../../api/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
@@ -193,6 +194,15 @@ const verificationSteps = (
   ];
 };
 
+const memoryLimit = (resources: ResourceRequirements | undefined): number =>
+  quantityToNumber(resources?.limits?.memory ?? '') ?? Number.POSITIVE_INFINITY;
+
+/** Leaves a container with enough memory alone, because other requests could change a member Pod's QoS class. */
+const withFoldMemory = (fetch: Container, spec: EtcdMemberSpec): Container => {
+  const resources = foldResources(spec, 'seed');
+  return memoryLimit(resources) > memoryLimit(fetch.resources) ? { ...fetch, resources } : fetch;
+};
+
 const fromSnapshot = (
   of: Pick<Seeding, 'spec' | 'installation'> & Partial<Pick<Seeding, 'credentials'>>,
   source: Extract<SeedSource, { from: 'snapshot' }>,
@@ -202,6 +212,7 @@ const fromSnapshot = (
 ): SeedSteps => {
   const store = storeAccess(source.location, true, of.installation);
   const { location, opened, loginOptional, sha256 } = source;
+  const fetch = agent('fetch', ['--work', work], [on, ...store.mounts]);
   const request = {
     source: location,
     version: of.spec.version,
@@ -210,7 +221,7 @@ const fromSnapshot = (
   return {
     steps: [
       {
-        ...agent('fetch', ['--work', work], [on, ...store.mounts]),
+        ...(location.archive === undefined ? fetch : withFoldMemory(fetch, of.spec)),
         env: [{ name: RESTORE_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
       },
       ...(opened === true ? verificationSteps(of, { agent, server }) : []),
