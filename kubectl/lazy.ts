@@ -3,7 +3,13 @@
 export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
 export * as hashes from '../runtime/controllers/template-hash.ts';
-export { downloadPod, SEND_EXEC } from '../runtime/core/snapshots/download-pod.ts';
+export {
+  agentSettings,
+  downloadPod,
+  HISTORY_EXEC,
+  historyPod,
+  SEND_EXEC,
+} from '../runtime/core/snapshots/download-pod.ts';
 export { heldMessage, type Successors } from '../runtime/core/successors.ts';
 export { createArchive } from './cli/pack.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';

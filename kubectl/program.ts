@@ -9,6 +9,7 @@ import { convert } from './commands/convert/command.ts';
 import { ctl } from './commands/ctl/command.ts';
 import { defrag } from './commands/defrag/command.ts';
 import { explain } from './commands/explain/command.ts';
+import { history } from './commands/history/command.ts';
 import { lead } from './commands/lead/command.ts';
 import { logs } from './commands/logs/command.ts';
 import { manifests } from './commands/manifests/command.ts';
@@ -39,6 +40,7 @@ export const COMMANDS: readonly Command[] = [
   snapshotProveCommand,
   snapshotDownload,
   restore,
+  history,
   replace,
   retry,
   lead,

@@ -34,7 +34,7 @@ const unresponsiveText = (page: Page, { unheard }: ClusterExplanation): string[]
     ? []
     : indented(
         page,
-        `Wait first: ${unheard.join(' and ')} may have more data than the snapshot. etcd is running there but not responding.`,
+        `Wait first: ${unheard.join(' and ')} may have more data than the backup. etcd is running there but not responding.`,
       );
 
 const recoveryOptionsText = (page: Page, explanation: ClusterExplanation): string[] =>

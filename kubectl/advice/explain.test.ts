@@ -93,7 +93,7 @@ describe('explain', () => {
     assert.match(text, /Last resort, with data loss\. Read docs\/runbooks\/quorum-loss\.md first\n/);
     assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
-    assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);
+    assert.match(slow, /Wait first: demo-2 may have more data than the backup/);
     harness.close();
   });
 

@@ -4,6 +4,7 @@
  */
 
 import type { InformationalReason, Reason } from '../../api/reasons.ts';
+import { ARCHIVE_GUIDE } from '../cluster/archive.ts';
 import {
   type ActionBuilder,
   bringNodesBack,
@@ -30,6 +31,13 @@ import {
   watch,
 } from './actions.ts';
 import {
+  chooseAnotherTarget,
+  compareMemberHashes,
+  describeArchiver,
+  showArchiverLogs,
+  takeSnapshot,
+} from './archive-actions.ts';
+import {
   checkGrowth,
   checkStore,
   cordonNode,
@@ -49,6 +57,7 @@ import {
   waitForRepair,
 } from './data-actions.ts';
 
+const ARCHIVE = 'docs/runbooks/archive-unhealthy.md';
 const SCALING = 'docs/guides/scaling-and-updates.md';
 const DELETION = 'docs/guides/deletion.md';
 const EXTERNAL = 'docs/guides/external-access.md';
@@ -354,20 +363,7 @@ const GROUPS = [
     page: RESTORES,
   },
   {
-    reasons: [
-      'BackupFailed',
-      'BackupBlocked',
-      'BackupOverdue',
-      'ProofFailed',
-      'ProofOverdue',
-      'ArchiveLagging',
-      'ArchiveGap',
-      'ArchiveDiverged',
-      'ArchiveMaintenanceFailed',
-      'ArchiveDamaged',
-      'ArchiveDiffers',
-      'ArchiveTargetUnavailable',
-    ],
+    reasons: ['BackupFailed', 'BackupBlocked', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
     suggest: checkStore,
     page: 'docs/runbooks/backup-unhealthy.md',
   },
@@ -417,6 +413,22 @@ const GROUPS = [
     suggest: combine(listSnapshots, editField('the snapshot to restore, if it is specified')),
     page: SNAPSHOTS,
   },
+
+  // Continuous backup
+  { reasons: ['ArchiveLagging'], suggest: combine(describeArchiver, showArchiverLogs, takeSnapshot), page: ARCHIVE },
+  { reasons: ['ArchiveGap'], suggest: combine(watch, showArchiverLogs, takeSnapshot), page: ARCHIVE },
+  { reasons: ['ArchiveMaintenanceFailed'], suggest: showArchiverLogs, page: ARCHIVE },
+  {
+    reasons: ['ArchiveDiverged'],
+    suggest: combine(
+      editField('the key or subPath of spec.backup.destination', 'to start a new archive, change'),
+      takeSnapshot,
+    ),
+    page: ARCHIVE,
+  },
+  { reasons: ['ArchiveDiffers'], suggest: combine(compareMemberHashes, listSnapshots), page: ARCHIVE },
+  { reasons: ['ArchiveDamaged'], suggest: combine(chooseAnotherTarget, takeSnapshot), page: ARCHIVE },
+  { reasons: ['ArchiveTargetUnavailable'], suggest: chooseAnotherTarget, page: ARCHIVE_GUIDE },
 
   // Certificates and passwords
   {

@@ -3,6 +3,8 @@
  * user's command line.
  */
 import { resources } from '../../runtime/ports/kube.ts';
+import { earlierHistories } from '../cluster/archive.ts';
+import { known } from '../cluster/observed.ts';
 import { buildOverview } from '../cluster/overview.ts';
 import { STATE_LABELS } from '../cluster/status-text.ts';
 import {
@@ -36,6 +38,11 @@ const listCandidates = async (
     return items
       .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
       .map(({ metadata, status }) => ({ word: metadata.name, what: (status?.phase ?? 'Pending').toLowerCase() }));
+  }
+  if (what === 'histories') {
+    if (cluster === undefined) return [];
+    const quorum = known(await kube.get({ resource: resources.etcdquorums, namespace, name: cluster }, reader));
+    return earlierHistories({ quorum }).map((one) => ({ word: one.clusterID, what: `until ${one.replacedAt}` }));
   }
   if (what === 'members') {
     const { items } = await kube.list(resources.etcdmembers, { namespace, ...reader });

@@ -14,6 +14,7 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
+import { findContinuousSchedule } from '../cluster/archive.ts';
 import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
@@ -137,13 +138,14 @@ export const readCluster = async (
       kube.list(resource, { namespace, labelSelector, ...options }).then(({ items }) => items),
     );
   const labelled = `${LABELS.cluster}=${name}`;
-  const [etcdCluster, quorum, members, pods, snapshots, restores] = await Promise.all([
+  const [etcdCluster, quorum, members, pods, snapshots, restores, schedules] = await Promise.all([
     get(resources.etcdclusters, "the EtcdCluster's spec"),
     get(resources.etcdquorums, "the operator's state"),
     list(resources.etcdmembers, 'the members', labelled),
     list(resources.pods, 'the nodes of the members', `${labelled},${LABELS.role}!=${PLACEHOLDER_ROLE}`),
     list(resources.etcdsnapshots, 'snapshots'),
     list(resources.etcdrestores, 'whether a restore is in progress'),
+    list(resources.etcdsnapshotschedules, 'the current state of continuous backup'),
   ]);
   if (!etcdCluster.known && !quorum.known) {
     throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
@@ -163,6 +165,7 @@ export const readCluster = async (
     pods,
     snapshots: filterByCluster(name, snapshots),
     restores: filterByCluster(name, restores),
+    schedule: schedules.known ? known(findContinuousSchedule(name, schedules.value)) : schedules,
   };
 };
 

@@ -35,7 +35,8 @@ export type Prepared<R extends TaskProgress> = {
 };
 
 type Task<R extends TaskProgress> = {
-  prepare(ctx: CommandContext, args: CommandArgs): Promise<Prepared<R>>;
+  /** Called again after a prompt, with the same `startedAt`, so that a relative time stays the one that was confirmed. */
+  prepare(ctx: CommandContext, args: CommandArgs, startedAt: number): Promise<Prepared<R>>;
   /**
    * Renders the summary shown before the operation starts, from a report without control characters. If it returns
    * undefined, the report's `says` is printed instead.
@@ -82,7 +83,8 @@ export const task =
       if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, report));
       return STAGE_EXIT_CODES[report.stage];
     };
-    let prepared = await prepare(ctx, args);
+    const startedAt = ctx.now();
+    let prepared = await prepare(ctx, args, startedAt);
     let found = sanitize(prepared.report);
     printText(text?.(ctx.page, found) ?? sentence(found));
     let lastPrinted = sentence(found);
@@ -94,7 +96,7 @@ export const task =
       // A member may have failed while the prompt was open.
       if (prepared.confirmation !== undefined && args.options.yes !== true) {
         const { about } = prepared.confirmation;
-        prepared = await prepare(ctx, args);
+        prepared = await prepare(ctx, args, startedAt);
         found = sanitize(prepared.report);
         if (prepared.confirmation?.about !== about) {
           printText('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');

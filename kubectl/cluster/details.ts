@@ -37,17 +37,20 @@ export type RecoveryChoice = {
   readonly says: string;
   /** The line to add to the spec of the EtcdCluster. */
   readonly line: string;
-  /** The member or the EtcdSnapshot to recover from. Without either, the user has to complete the line. */
+  /** The member, EtcdSnapshot or archive URI to recover from. Without any, the user has to complete the line. */
   readonly survivor?: string;
   readonly snapshot?: string;
+  readonly archive?: string;
 };
 
-export const isIncomplete = ({ survivor, snapshot }: RecoveryChoice): boolean =>
-  survivor === undefined && snapshot === undefined;
+export const recoverySourceName = ({ survivor, snapshot, archive }: RecoveryChoice): string | undefined =>
+  survivor ?? snapshot ?? archive;
+
+export const isIncomplete = (option: RecoveryChoice): boolean => recoverySourceName(option) === undefined;
 
 export const recoveryOptions = (details: Details | undefined): RecoveryChoice[] =>
-  (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot }) => ({
+  (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot, archive }) => ({
     says: description,
     line: spec,
-    ...omitUndefined({ survivor, snapshot }),
+    ...omitUndefined({ survivor, snapshot, archive }),
   }));

@@ -112,7 +112,7 @@ export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: Et
 };
 
 /** Reasons for which a condition is temporarily False although nothing is wrong. */
-const TRANSIENT_REASONS = new Set<string>(['BackupPending', 'CaChanging'] satisfies Reason[]);
+const TRANSIENT_REASONS = new Set<string>(['BackupPending', 'ArchivePending', 'CaChanging'] satisfies Reason[]);
 
 /**
  * Conditions unrelated to members that need attention soon when False. Crossplane sets `Synced` to False when it cannot

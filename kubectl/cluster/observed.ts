@@ -9,6 +9,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 
 /** A part of the output that is missing, and why. */
@@ -40,6 +41,8 @@ export type ObservedCluster = {
   readonly pods: Read<readonly Pod[]>;
   readonly snapshots: Read<readonly EtcdSnapshot[]>;
   readonly restores: Read<readonly EtcdRestore[]>;
+  /** The EtcdSnapshotSchedule that has the cluster's continuous backup. */
+  readonly schedule?: Read<EtcdSnapshotSchedule | undefined>;
   /** Read only by commands that show users, because it takes a list across all namespaces. */
   readonly users?: ObservedUsers;
 };

@@ -22,6 +22,7 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
       spec,
       status: { phase = 'Pending', completionTime, conditions = [] } = {},
     }) => {
+      const source = spec.source.archive === undefined ? 'snapshot' : 'target';
       const buildRemark = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
         {
           remark: {
@@ -33,12 +34,11 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
         },
       ];
       if (phase === 'Pending' || phase === 'Verifying') {
-        const purpose = `decide this first: a restore was requested ${ago(now, creationTimestamp) ?? 'earlier'} and will discard all writes made since its snapshot. It proceeds as soon as nothing blocks it, including after any repair. If it is intended, let it run. If you are unsure, cancel it now, which keeps the current data; it can be requested again`;
+        const purpose = `decide this first: a restore was requested ${ago(now, creationTimestamp) ?? 'earlier'} and will discard all writes made since its ${source}. It proceeds as soon as nothing blocks it, including after any repair. If it is intended, let it run. If you are unsure, cancel it now, which keeps the current data; it can be requested again`;
         return buildRemark('Restoring', 'will replace all data. Current state', purpose, `delete etcdrestore ${name}`);
       }
       const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
-      const purpose =
-        'the restore has failed and is not retried. If you still need it, choose its snapshot again once all members are serving';
+      const purpose = `the restore has failed and is not retried. If you still need it, choose its ${source} again once all members are serving`;
       return phase === 'Failed' && now - endedAt < FAILURE_VISIBLE_MS
         ? buildRemark('RestoreFailed', 'has failed', purpose, `etcd restore ${spec.clusterRef.name}`)
         : [];

@@ -15,6 +15,7 @@ import {
   withRelativeTimes,
   wrap,
 } from '../util/terminal.ts';
+import { archiveText } from './archive-text.ts';
 import { formatRetention } from './deleted.ts';
 import type { Cause, State } from './health.ts';
 import { splitMessage } from './message.ts';
@@ -221,6 +222,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...changeText(page, status, now),
       ...labelled(page, 'Version', [versionText(status)]),
       ...backupText(page, status, now),
+      ...archiveText(page, status.archive, now),
       ...certificatesText(page, status, now),
       ...externalText(page, status, now),
       ...policiesText(page, status, now),

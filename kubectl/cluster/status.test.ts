@@ -262,7 +262,10 @@ describe('the cluster list', () => {
 
 describe('a restore that has not started', () => {
   it('is reported even for a healthy cluster, because it will replace the data', async () => {
-    const restore = { metadata: { name: 'back' }, spec: { clusterRef: { name: 'demo' } } } as EtcdRestore;
+    const restore = {
+      metadata: { name: 'back' },
+      spec: { clusterRef: { name: 'demo' }, source: { snapshotRef: { name: 'nightly' } } },
+    } as EtcdRestore;
     const status = buildStatus({ ...(await loadGoldenCase('settled')), restores: known([restore]) });
     assert.match(
       statusText(page, status, 'kubectl etcd explain demo'),

@@ -4,6 +4,7 @@
  */
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { ArchiveStatus } from '../../api/archive.ts';
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
@@ -11,6 +12,7 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { observedArchive } from './archive.ts';
 import { memberDetails } from './details.ts';
 import {
   type Cause,
@@ -77,6 +79,8 @@ export type ClusterStatus = {
   readonly change?: Change;
   /** Absent if the snapshots are unknown. */
   readonly backup?: Backup;
+  /** Only with continuous backup. Empty until the archiver has reported. */
+  readonly archive?: Partial<ArchiveStatus>;
   readonly certificates?: { readonly expireAt?: string; readonly problem?: Cause };
   /** Only with `spec.externalService`. */
   readonly external?: { readonly endpoint?: string; readonly problem?: Cause };
@@ -180,10 +184,10 @@ const conditionProblem = (
   conditions: Conditions,
   type: ConditionType<'EtcdCluster'>,
   bad: 'True' | 'False',
-  harmless?: Reason,
+  ...harmless: readonly Reason[]
 ): Cause | undefined => {
   const found = conditions.get(type);
-  return found?.status === bad && found.reason !== harmless ? causeOf(found) : undefined;
+  return found?.status === bad && !harmless.some((reason) => reason === found.reason) ? causeOf(found) : undefined;
 };
 
 const buildExternalStatus = (
@@ -199,7 +203,7 @@ const buildExternalStatus = (
 const takenAt = ({ status }: EtcdSnapshot): number => Date.parse(status?.completionTime ?? '');
 
 /** The newest usable snapshot, whether scheduled or on demand. One that failed its restore test does not count. */
-const newestUsable = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
+export const newestUsable = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
   snapshots
     .filter(({ status }) => status?.phase === 'Complete' && status.proof?.result !== 'Failed')
     .sort((a, b) => takenAt(b) - takenAt(a))[0];
@@ -209,7 +213,7 @@ const buildBackupStatus = (
   etcdCluster: EtcdCluster | undefined,
   conditions: Conditions,
 ): Backup | undefined => {
-  const problem = conditionProblem(conditions, 'BackupHealthy', 'False', 'BackupPending');
+  const problem = conditionProblem(conditions, 'BackupHealthy', 'False', 'BackupPending', 'ArchivePending');
   const { lastSuccessfulTime } = etcdCluster?.status?.backups ?? {};
   if (!snapshots.known) {
     return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...omitUndefined({ problem }) };
@@ -264,6 +268,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
   const policyProblem = conditionProblem(conditions, 'PolicyCompliant', 'False');
   const matched = etcdCluster?.status?.policy?.matched;
   const users = buildUserStatuses(observed.users?.items ?? []);
+  const archive = observedArchive(observed);
   const remarks = [
     ...restoreRemarks(observed).map(({ remark }) => remark),
     observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
@@ -290,6 +295,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
       members,
       change: currentChange(observed),
       backup: buildBackupStatus(observed, etcdCluster, conditions),
+      archive,
       certificates:
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined
@@ -310,6 +316,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
         observed.pods,
         observed.snapshots,
         observed.restores,
+        ...(archive === undefined || observed.schedule === undefined ? [] : [observed.schedule]),
       ]),
       ...(observed.users?.notShown ?? []),
     ],

@@ -6,9 +6,11 @@ import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { SCHEDULE_KEY } from '../../functions/backup/compose.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
 import { type ClusterInNamespace, type Rendered, render } from '../../functions/policy/pipeline.ts';
@@ -21,6 +23,7 @@ import { listSuccessors, type Successors } from '../../runtime/core/successors.t
 import type { Installed, Simulated, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { applyMembershipChange, applyStep } from './apply-step.ts';
+import { archiveRemarks } from './archive.ts';
 import {
   copyCluster,
   type Hashes,
@@ -185,7 +188,7 @@ export const simulate = (
   current: ClusterInput,
   desired: ClusterInput,
   podHashes: Hashes,
-): Simulated & Preflights => {
+): Simulated & Preflights & { readonly remarks: readonly string[] } => {
   const hashes = withMutualTls(podHashes, live.quorum);
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
@@ -218,7 +221,10 @@ export const simulate = (
     (objects) => rendered(desired, objects).objects,
     hashes,
   );
-  return { ...omitUndefined({ refusal }), ...run, objects: diffObjects(before.objects, first.objects) };
+  // The rendered schedule includes what policies add to spec.backup.
+  const backup = ({ objects }: Rendered) => (objects[SCHEDULE_KEY] as EtcdSnapshotSchedule | undefined)?.spec;
+  const remarks = archiveRemarks(backup(before), backup(first));
+  return { ...omitUndefined({ refusal }), ...run, remarks, objects: diffObjects(before.objects, first.objects) };
 };
 
 /** The objects of a new cluster, or why it would be rejected. */

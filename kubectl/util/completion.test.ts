@@ -20,6 +20,7 @@ describe('shell completion offers', () => {
       'recover',
       'snapshot',
       'restore',
+      'history',
       'replace',
       'retry',
       'lead',

@@ -31,11 +31,11 @@ export type Grammar = {
 export type Candidate = { readonly word: string; readonly what?: string };
 
 /** Candidates that have to be listed from the API server. */
-export type RemoteCandidates = Exclude<ArgumentKind, 'new'> | 'namespaces';
+export type RemoteCandidates = Exclude<ArgumentKind, 'new'> | 'namespaces' | 'histories';
 
 export type Completion = {
   readonly candidates: readonly Candidate[] | RemoteCandidates | 'files';
-  /** The cluster named earlier on the line, which restricts the snapshot candidates. */
+  /** The cluster named earlier on the line, which restricts the snapshots and histories. */
   readonly cluster?: string | undefined;
   /** The flags typed so far, by long name. They select the API server to query. */
   readonly given: Readonly<Record<string, string>>;
@@ -73,6 +73,8 @@ const parseWords = (words: readonly string[], flags: readonly Flag[]): ParsedWor
 const flagValueCandidates = (flag: Flag): Completion['candidates'] => {
   if (flag.choices !== undefined) return flag.choices.map((word) => ({ word }));
   const name = longName(flag);
+  if (name === 'at') return [{ word: 'latest', what: 'or a time, an age such as 5m, or a revision' }];
+  if (name === 'cluster-id') return 'histories';
   return name === 'namespace' ? 'namespaces' : name === 'kubeconfig' ? 'files' : [];
 };
 
@@ -109,13 +111,13 @@ const allCandidates = (grammar: Grammar, words: readonly string[]): Completion =
   const command = grammar.commands.find(({ name }) => startsWithWords(positionals, name.split(' ')));
   if (end >= 0)
     return { given, candidates: command?.takesRest === true ? etcdctlCandidates(before.slice(end + 1)) : [] };
-  if (open !== undefined) return { given, candidates: flagValueCandidates(open) };
+  const names = positionals.slice(command?.name.split(' ').length);
+  if (open !== undefined) return { given, candidates: flagValueCandidates(open), cluster: names[0] };
   if (typed.startsWith('-')) {
     const flags = [...(command?.flags ?? []), ...grammar.flags];
     return { given, candidates: flags.map((flag) => ({ word: `--${longName(flag)}`, what: flag.what })) };
   }
   if (command === undefined) return { given, candidates: nextWords(grammar, positionals) };
-  const names = positionals.slice(command.name.split(' ').length);
   const next = command.takes[names.length] ?? 'new';
   return { given, candidates: next === 'new' ? [] : next, cluster: names[0] };
 };

@@ -130,6 +130,20 @@ const putSnapshot = (
   });
 };
 
+/** A continuous backup with one gap. */
+const putArchive = ({ state }: FakeKube, name: string, namespace: string): void => {
+  const windows = [
+    { fromRevision: '36412', toRevision: '81007', from: ago(6 * 1_440), to: ago(1_500) },
+    { fromRevision: '81390', toRevision: '90440', from: ago(1_460), to: ago(2) },
+  ];
+  const archive = { clusterID: '31c27607f628594f', archivedUntil: ago(2), lagSeconds: 1, sizeBytes: 4e9, windows };
+  state.put(resources.etcdsnapshotschedules, {
+    metadata: { name, namespace },
+    spec: { clusterRef: { name }, continuous: {} },
+    status: { archive },
+  });
+};
+
 /** Would run a script if the page rendered it as markup. */
 export const XSS_PAYLOAD = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
 
@@ -155,6 +169,7 @@ export const putClusters = (fake: FakeKube): void => {
   });
   putNewCluster(fake, 'billing', 'team-b');
   putHistory(fake, 'orders', 'team-a');
+  putArchive(fake, 'orders', 'team-a');
   // Oldest first, because snapshots are listed by the creationTimestamp that the server sets.
   for (const days of [6, 5, 4, 3, 2, 1, 0]) {
     for (const [namespace, name] of [

@@ -95,6 +95,15 @@ describe('the kubectl etcd ui page', () => {
     });
   }
 
+  test('shows the windows, gaps and lag of a continuous backup', async () => {
+    const { page } = await open({});
+    await page.getByRole('link', { name: 'orders', exact: true }).click();
+    await page.getByText(/with 1 gap .*Lag 1 s/).waitFor();
+    const rows = await page.getByRole('table', { name: 'Restorable windows' }).textContent();
+    assert.match(rows ?? '', /restorable.*81390 to 90440.*gap.*40 min.*restorable.*36412 to 81007/s);
+    await page.context().close();
+  });
+
   test('works with the keyboard alone and keeps the focus across refreshes', async () => {
     const { page } = await open({ permissions: ['clipboard-read', 'clipboard-write'] });
     const focused = (): Promise<unknown> => page.evaluate('document.activeElement.textContent.trim()');

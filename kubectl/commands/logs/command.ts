@@ -1,10 +1,11 @@
-/** `kubectl etcd logs`: merges the logs of a cluster's members and the operator in chronological order. */
+/** `kubectl etcd logs`: merges the logs of a cluster's members, its archiver and the operator in chronological order. */
 import { parseAgeMs } from '../../../api/age.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, type Connection, pollAgain, serializeReport } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
+import { archiverSelector, observedArchive } from '../../cluster/archive.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { sanitize } from '../../util/terminal.ts';
@@ -41,12 +42,17 @@ type LogBatch = {
   readonly missing: readonly string[];
 };
 
-const logSources = ({ pods }: ObservedCluster): Source[] => {
+const logSources = (observed: ObservedCluster): Source[] => {
+  const { pods } = observed;
   if (!pods.known) throw new CommandError(`Cannot list the member Pods: ${pods.missing.why}.`);
   const members = pods.value.flatMap(({ metadata: { name, labels } = {} }): Source[] =>
     name === undefined ? [] : [{ from: labels?.[LABELS.member] ?? name, args: [name, `--container=${CONTAINER}`] }],
   );
-  return [...members, operator];
+  const archiver = {
+    from: 'archiver',
+    args: [`--selector=${archiverSelector(observed.name)}`, '--container=archiver'],
+  };
+  return [...members, ...(observedArchive(observed) === undefined ? [] : [archiver]), operator];
 };
 
 /**
@@ -84,7 +90,7 @@ const printLines = ({ page, print }: CommandContext, lines: readonly LogLine[]):
 
 export const logs: Command = {
   name: 'logs',
-  summary: 'Print member and operator logs, merged in chronological order',
+  summary: 'Print member, archiver and operator logs, merged in chronological order',
   argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   options: [
     { flags: '-f, --follow', description: 'Stream new lines until interrupted' },

@@ -3,7 +3,7 @@ import { colourize, type Page, type Tone } from '../../util/terminal.ts';
 
 export type LogLine = {
   readonly at: string;
-  /** The member, or `operator`. */
+  /** The member, `archiver` or `operator`. */
   readonly from: string;
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly says: string;

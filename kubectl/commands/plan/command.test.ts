@@ -54,6 +54,11 @@ describe('kubectl etcd plan', () => {
     assert.match((await runPlan(`${CLUSTER} replicas=2`)).output, /1\. demo-\d is removed and its data is deleted/);
   });
 
+  it('shows that continuous backup starts without restarting a member', async () => {
+    const edit = 'backup.schedule="@daily" backup.destination.pvc.claimName=backups backup.continuous.keepFor=2d';
+    assert.match((await runPlan(`${CLUSTER} ${edit}`)).output, /without restarting.*an archiver Pod starts/s);
+  });
+
   it('refuses to simulate a takeover', async () => {
     const message = /is taking over an existing cluster/;
     const file = fileWith('other', { version: '3.6.16', takeover: { service: 'mydb' } });

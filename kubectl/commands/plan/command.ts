@@ -229,7 +229,7 @@ const planEdit = async (
     cordoned: ifKnown(cordoned) ?? new Set<string>(),
   };
   try {
-    const { successors, ...simulated } = simulate(live, installed, current, desired, hashes);
+    const { successors, remarks, ...simulated } = simulate(live, installed, current, desired, hashes);
     const checked = await withPreflight(simulated, successors.map(withIDsOf(live.pods?.[0]?.spec)), reader);
     const simulation = await withExpansionCheck(checked, volumes, reader);
     const outcome = outcomeOf(simulation);
@@ -240,6 +240,7 @@ const planEdit = async (
       ...simulation,
       remarks: [
         ...(reverts ? [REVERTS] : []),
+        ...remarks,
         ...collectRemarks(simulation, etcdCluster, desired.spec, members.length),
       ],
       notShown: [...missingIn([observed.pods, ...(removesMember ? [cordoned] : [])]), ...simulation.notShown],

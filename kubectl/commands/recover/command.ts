@@ -2,10 +2,13 @@
  * `kubectl etcd recover`: guides the user through recovery from quorum loss. It writes only `spec.recovery` of the
  * EtcdCluster, which confirms the data loss. The operator does the rest, even if the plugin exits.
  */
+
+import type { ArchiveTarget } from '../../../api/archive.ts';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { isIncomplete, type RecoveryChoice } from '../../cluster/details.ts';
+import { isIncomplete, type RecoveryChoice, recoverySourceName } from '../../cluster/details.ts';
 import { EXIT_CODES } from '../../cluster/health.ts';
 import { sanitize } from '../../util/terminal.ts';
 import { loadExplanation } from '../explain/command.ts';
@@ -22,14 +25,30 @@ const readRecovery = async (ctx: CommandContext, { name = '', options }: Command
   return options.from === undefined ? found : { ...found, unheard: [] };
 };
 
-type Fields = { readonly recovery?: Readonly<Record<string, unknown>> };
+type RecoverySpec = NonNullable<EtcdClusterSpec['recovery']>;
+type Cleared<T> = Readonly<Record<keyof NonNullable<T>, null>>;
 
-/**
- * Parses a recovery option offered by the operator. One with a `source` has a placeholder that the user must fill in.
- */
-const parseRecoverySpec = async ({ line }: RecoveryChoice): Promise<NonNullable<Fields['recovery']>> => {
-  const { recovery } = (await import('yaml')).parse(line) as Fields;
-  if (recovery !== undefined && recovery.source === undefined) return recovery;
+const NO_SOURCE: Cleared<RecoverySpec['source']> = {
+  s3: null,
+  pvc: null,
+  encryption: null,
+  skipHashCheck: null,
+  archive: null,
+};
+const NO_TARGET: Cleared<ArchiveTarget> = { time: null, revision: null, latest: null, clusterID: null };
+
+/** A merge patch would keep the fields of an earlier recovery, such as another store or history, so it clears them. */
+const recoveryPatch = ({ source, ...recovery }: RecoverySpec) => ({
+  survivor: null,
+  snapshot: null,
+  ...recovery,
+  source: source === undefined ? null : { ...NO_SOURCE, ...source, archive: { ...NO_TARGET, ...source.archive } },
+});
+
+/** Parses a recovery option offered by the operator, unless it has placeholders that the user must fill in. */
+const parseRecoverySpec = async ({ line, archive }: RecoveryChoice): Promise<RecoverySpec> => {
+  const { recovery } = (await import('yaml')).parse(line) as Pick<EtcdClusterSpec, 'recovery'>;
+  if (recovery !== undefined && (recovery.source === undefined || archive !== undefined)) return recovery;
   throw new CommandError(
     `The snapshot's location is unknown. Complete this line and add it to the EtcdCluster's spec: ${line}`,
   );
@@ -41,15 +60,16 @@ const writeRecoverySpec = async (
   option: RecoveryChoice,
 ): Promise<void> => {
   const { kube, namespace } = await ctx.connect();
-  // Clear the source of any earlier recovery, because the API server rejects more than one.
-  const recovery = { survivor: null, snapshot: null, source: null, ...(await parseRecoverySpec(option)) };
+  const recovery = recoveryPatch(await parseRecoverySpec(option));
   await kube.mergePatch({ resource: resources.etcdclusters, namespace, name }, { spec: { recovery } }, ctx);
   ctx.print(`\nUpdated the EtcdCluster's spec: ${option.line}\nYou can exit with Ctrl-C and resume at any time.`);
 };
 
 const selectOption = ({ consents }: ClusterRecovery, from: unknown): RecoveryChoice | undefined => {
   if (from === undefined) return consents[0];
-  const found = consents.find(({ survivor, snapshot }) => (survivor ?? snapshot) === from);
+  const found =
+    consents.find((option) => recoverySourceName(option) === from) ??
+    consents.find(({ archive }) => from === 'archive' && archive !== undefined);
   if (found !== undefined || consents.length === 0) return found;
   const offered = consents.map(({ line }) => line).join('; ');
   throw new CommandError(`Cannot recover from ${from}. The available options are: ${offered}`);
@@ -131,7 +151,7 @@ export const recover: Command = {
     { flags: '--yes', description: 'Accept the data loss of the recovery option without prompting' },
     {
       flags: '--from <name>',
-      description: 'Member or snapshot to recover from (must be one that the operator offers)',
+      description: 'Member, snapshot or "archive" to recover from (must be one that the operator offers)',
     },
   ],
   helpFooter: `

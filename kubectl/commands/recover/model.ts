@@ -26,9 +26,9 @@ export type RecoveryStage = 'NotLost' | 'Returning' | 'Undecided' | 'Consented' 
 
 /** A source that the cluster could be recovered from. */
 export type RecoverySource = {
-  readonly kind: 'Member' | 'Snapshot';
+  readonly kind: 'Member' | 'Snapshot' | 'Archive';
   readonly name: string;
-  /** Absent if the member did not report it. */
+  /** Absent if the member did not report it. For the archive, a lower bound. */
   readonly revision?: string;
   readonly takenAt?: string;
   /** What recovering from it would lose, or why it is unusable. */
@@ -70,7 +70,7 @@ export type ClusterRecovery = {
 
 /** The steps of the RecoverQuorum operation, as described in docs/runbooks/quorum-loss.md. */
 const STEPS: Readonly<Record<string, string>> = {
-  filling: 'is restoring the snapshot to a new volume and verifying it; the old cluster is untouched',
+  filling: 'is restoring the backup to a new volume and verifying it; the old cluster is untouched',
   fencing: 'is terminating every Pod of the old cluster and waiting until each is confirmed stopped',
   seeding: "is copying the survivor's data to a new volume and verifying it",
   starting: 'is starting the new member with the restored data',
@@ -89,8 +89,20 @@ const describeLoss = (revision: string, last: string | undefined): string => {
     : `only writes after revision ${revision} (none were observed)`;
 };
 
+/** The archiver may have stored more since it was last observed, and a recovery uses all of it. */
+const archiveSource = (
+  { revision, time }: NonNullable<EtcdQuorumStatus['archive']>,
+  last: string | undefined,
+): RecoverySource & { readonly revision: string } => ({
+  kind: 'Archive',
+  name: 'archive',
+  revision,
+  takenAt: time,
+  loses: `at worst ${describeLoss(revision, last)}`,
+});
+
 const listSources = (
-  { survivors = [], snapshots = [], loss }: Partial<EtcdQuorumStatus>,
+  { survivors = [], snapshots = [], archive, loss }: Partial<EtcdQuorumStatus>,
   unresponsive: readonly string[],
 ): RecoverySource[] => [
   ...unresponsive.map((name) => ({
@@ -111,6 +123,7 @@ const listSources = (
         revision,
         loses: learner ? 'unusable for recovery: it is a learner' : describeLoss(revision, loss?.lastRevision),
       })),
+    ...(archive === undefined ? [] : [archiveSource(archive, loss?.lastRevision)]),
     ...snapshots.map(({ name, revision, takenAt }) => ({
       kind: 'Snapshot' as const,
       name,

@@ -27,7 +27,7 @@ const bringBackText = (page: Page, { actions, troubles, stage }: ClusterRecovery
 const sourceRow = ({ kind, name, revision = '?', takenAt, loses }: RecoverySource, now: number): string[] => [
   name,
   kind.toLowerCase(),
-  revision,
+  kind === 'Archive' ? `${revision} or later` : revision,
   ago(now, takenAt) ?? '-',
   loses,
 ];
@@ -54,7 +54,7 @@ const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
       colourize(page, 'bad', `3. Wait for ${unheard.join(' and ')} to respond`),
       ...indented(
         page,
-        'etcd is running there and may have more data than the snapshots. Choose a snapshot with --from only if you know that this data is unusable.',
+        'etcd is running there and may have more data than the backups. Choose a backup with --from only if you know that this data is unusable.',
       ),
     ];
   }

@@ -1,19 +1,23 @@
 /**
- * `kubectl etcd restore`: restores a running cluster from a snapshot, after showing what would be lost. It only creates
+ * `kubectl etcd restore`: restores a running cluster from a backup, after showing what would be lost. It only creates
  * an EtcdRestore. The operator does the rest, even if the plugin exits.
  */
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
-import type { Command, Connection } from '../../cli/command.ts';
+import { CLUSTER_ID_OPTION, parseAtFlag, parseClusterIDFlag } from '../../cli/archive-flags.ts';
+import type { Command, CommandArgs, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
 import { execArgs } from '../../cli/temporary-pod.ts';
 import { memberPodCommand, selectEtcdctlTarget } from '../../cluster/etcdctl-pod.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
+import { isRelativeTime } from '../../util/time-argument.ts';
 import { timestampedName } from '../snapshot/model.ts';
-import { type ClusterRestore, followRestore, parseLatestRevision, planRestore } from './model.ts';
+import { isFileURI } from './file-source.ts';
+import { type ClusterRestore, followRestore, parseLatestRevision, planRestore, type RestoreRequest } from './model.ts';
 import { restoreText } from './text.ts';
 
 const kind = resources.etcdrestores as Resource<EtcdRestore>;
@@ -32,16 +36,35 @@ const readCurrentRevision = async (
   return parseLatestRevision(await read(execArgs(members.pod.metadata.name, 'etcd', false, command)));
 };
 
+const parsePointInTime = (
+  { rest: [snapshot], options }: CommandArgs,
+  now: number,
+): Pick<RestoreRequest, 'target' | 'age'> => {
+  const clusterID = parseClusterIDFlag(options.clusterId);
+  if (options.at === undefined) {
+    if (clusterID !== undefined) throw new CommandError('--cluster-id requires --at, such as --at latest.');
+    return { target: undefined, age: undefined };
+  }
+  const at = String(options.at);
+  const target = { ...parseAtFlag(at, now), ...omitUndefined({ clusterID }) };
+  if (snapshot !== undefined && !isFileURI(snapshot))
+    throw new CommandError(`Specify snapshot ${snapshot} or --at, not both.`);
+  if (options.skipHashCheck === true) throw new CommandError('Use --skip-hash-check or --at, not both.');
+  return { target, age: isRelativeTime(at) ? at : undefined };
+};
+
 export const restore: Command = {
   name: 'restore',
-  summary: 'Restore a running cluster from a snapshot',
+  summary: 'Restore a running cluster from a snapshot or to a point in time',
   argument: { name: '<name>', description: 'Name of the EtcdCluster' },
   second: {
     name: '[snapshot]',
-    description: 'Name of the EtcdSnapshot, or URI of a file (omit to list the snapshots and what each would lose)',
+    description: 'Name of the EtcdSnapshot, or URI of a file (omit to list what can be restored)',
     names: 'snapshots',
   },
   options: [
+    { flags: '--at <target>', description: 'Restore from the continuous backup to a time, age, revision or "latest"' },
+    CLUSTER_ID_OPTION,
     { flags: '--yes', description: 'Accept the data loss without prompting' },
     {
       flags: '--skip-hash-check',
@@ -51,9 +74,14 @@ export const restore: Command = {
   helpFooter: `
 A file is pvc://CLAIM/PATH or s3://BUCKET/KEY, and may be compressed with gzip.
 For S3, the endpoint and credentials are those of spec.backup.destination.
+
+A target is a time with its zone (2026-12-24T09:14:00Z), an age (90s, 5m, 1h30m),
+a revision (90412) or latest. With --at, a URI names the directory of another archive.
 ${TASK_CODES_TEXT}`,
   run: task<ClusterRestore>({
-    prepare: async (ctx, { name = '', rest, options }) => {
+    prepare: async (ctx, args, startedAt) => {
+      const { name = '', rest, options } = args;
+      const pointInTime = parsePointInTime(args, startedAt);
       const connection = await ctx.connect();
       const { kube, namespace, kubectl } = connection;
       const reader = createReader(connection, ctx);
@@ -71,6 +99,7 @@ ${TASK_CODES_TEXT}`,
         snapshots,
         {
           snapshot: rest[0],
+          ...pointInTime,
           skipHashCheck: options.skipHashCheck === true,
           restores,
           revision,

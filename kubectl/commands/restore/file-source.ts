@@ -2,6 +2,7 @@
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
 import type { Refusal } from '../../advice/progress.ts';
+import { describeTarget } from './archive-target.ts';
 
 export type Source = EtcdRestoreSpec['source'];
 
@@ -9,8 +10,16 @@ export type Source = EtcdRestoreSpec['source'];
 export const isFileURI = (argument: string): boolean => argument.includes('/');
 
 /** The inverse of {@link parseFileURI}, or the name of the EtcdSnapshot. */
-export const describeSource = ({ snapshotRef, pvc, s3 }: Source): string | undefined =>
+export const describeLocation = ({ snapshotRef, pvc, s3 }: Source): string | undefined =>
   snapshotRef?.name ?? (pvc && `pvc://${pvc.claimName}/${pvc.subPath}`) ?? (s3 && `s3://${s3.bucket}/${s3.key}`);
+
+/** Identifies a source, including the target in an archive. */
+export const describeSource = (source: Source): string | undefined =>
+  source.archive === undefined
+    ? describeLocation(source)
+    : `${describeLocation(source) ?? 'its archive'} at ${describeTarget(source.archive)}`;
+
+export const sourceNoun = ({ archive }: Source): string => (archive === undefined ? 'snapshot' : 'archived data');
 
 /** A URI has no endpoint or credentials, so those for S3 come from the cluster's backup destination. */
 export const parseFileURI = (

@@ -1,20 +1,32 @@
 /**
- * Builds the result of `restore`: what a running cluster would lose by restoring a snapshot, and the progress of a
+ * Builds the result of `restore`: what a running cluster would lose by restoring a backup, and the progress of a
  * restore. All state is read from the cluster, so the user can exit and anyone can resume.
  */
+
+import type { ArchiveTarget, ArchiveWindow } from '../../../api/archive.ts';
+import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { API_VERSION } from '../../../api/names.ts';
+import { API_VERSION, GROUP } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
+import { isClusterID, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { since } from '../../util/terminal.ts';
-import { describeSource, isFileURI, parseFileURI, type Source } from './file-source.ts';
+import {
+  describeTargetLoss,
+  findTargetBlocker,
+  knownWindows,
+  restoreAtCommand,
+  revisionRange,
+  suggestTargets,
+} from './archive-target.ts';
+import { describeLocation, describeSource, isFileURI, parseFileURI, type Source, sourceNoun } from './file-source.ts';
 
 export type Choice = {
   readonly snapshot: string;
@@ -34,6 +46,10 @@ export type ClusterRestore = TaskProgress & {
   readonly revision?: string;
   /** The restorable snapshots, newest first, or only the one that the user named. */
   readonly choices: readonly Choice[];
+  /** The restorable windows of the archive as last reported, oldest first. Only if the user named no source. */
+  readonly windows?: readonly ArchiveWindow[];
+  /** What the planned restore would lose. */
+  readonly loses?: string;
   /** Additional warnings. */
   readonly remarks: readonly string[];
   /** The object that requests the restore. */
@@ -69,7 +85,7 @@ const describeLoss = (
   if (revision === undefined || last === undefined) return `${recent} (amount unknown)`;
   const first = BigInt(revision) + 1n;
   if (BigInt(last) < first) return 'nothing: no key has been written since the snapshot';
-  return `${BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`}, ${recent}`;
+  return `${revisionRange(first, last)}, ${recent}`;
 };
 
 const isFinished = ({ status }: EtcdRestore): boolean => status?.phase === 'Complete' || status?.phase === 'Failed';
@@ -84,15 +100,15 @@ export const findActiveRestore = (restores: readonly EtcdRestore[], cluster: str
   restores.filter(isForCluster(cluster)).find((one) => !isFinished(one));
 
 /** What each phase means for clients. The condition's message only repeats this unless the restore is blocked. */
-const PHASES: Readonly<Record<string, string>> = {
+const describePhases = (source: Source): Readonly<Record<string, string>> => ({
   Pending: 'The restore has not started. The cluster is serving clients',
-  Verifying: 'Step 1 of 3: verifying the snapshot on a new volume. The cluster is serving clients',
+  Verifying: `Step 1 of 3: verifying the ${sourceNoun(source)} on a new volume. The cluster is serving clients`,
   Switching: 'Step 2 of 3: replacing the data. The cluster is unavailable for a few seconds',
   Joining: 'Step 3 of 3: adding the other members. The cluster is serving the restored data',
-};
+});
 const PROGRESS_REASONS = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
-type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now' | 'quorum'>;
+type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now' | 'quorum' | 'schedule' | 'etcdCluster'>;
 
 const clientAdvice = ({ quorum }: ClusterRef): string[] => {
   const advice = passwordClientsAdvice(ifKnown(quorum));
@@ -117,6 +133,17 @@ const buildReport = (
   remarks: [],
 });
 
+/** With continuous backup, the replaced data remains in the archive under its cluster ID. */
+const suggestUndo = (cluster: ClusterRef, { spec }: EtcdRestore, kubectl: Kubectl): Action[] =>
+  observedArchive(cluster) === undefined || !isClusterID(spec.clusterID)
+    ? []
+    : [
+        {
+          purpose: 'to undo this restore, return to the last archived state before it',
+          command: kubectl(restoreAtCommand(cluster.name, 'latest', spec.clusterID)),
+        },
+      ];
+
 /** Reports the progress of a restore. */
 export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl: Kubectl): ClusterRestore => {
   const { metadata, status = {} } = restore;
@@ -131,7 +158,10 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
       'The replaced data is still on its volumes.',
     ].join(' ');
     const purpose = 'once you are sure that you no longer need it, delete it';
-    return { ...buildReport(cluster, 'Done', says, { purpose, command }), ...rest };
+    return {
+      ...buildReport(cluster, 'Done', says, { purpose, command }, ...suggestUndo(cluster, restore, kubectl)),
+      ...rest,
+    };
   }
   if (phase === 'Failed') {
     return {
@@ -145,18 +175,29 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
   }
   const blockedText = reason === '' || PROGRESS_REASONS.has(reason) ? '' : ` ${reason}: ${message}.`;
   const back = phase === 'Verifying' ? [{ purpose: 'to cancel the restore and keep the current data', command }] : [];
-  return { ...buildReport(cluster, 'Running', `${PHASES[phase] ?? phase}.${blockedText}`, ...back), ...rest };
+  return {
+    ...buildReport(
+      cluster,
+      'Running',
+      `${describePhases(restore.spec.source)[phase] ?? phase}.${blockedText}`,
+      ...back,
+    ),
+    ...rest,
+  };
 };
+
+/** Records a relative `--at`, which means a different time when the command is run again to resume. */
+const AGE_ANNOTATION = `${GROUP}/requested-age`;
 
 const buildRestore = (
   { name: cluster, namespace }: ClusterRef,
   source: Source,
   clusterID: string,
-  name: string,
+  { restoreName: name, age }: RestoreRequest,
 ): EtcdRestore => ({
   apiVersion: API_VERSION,
   kind: 'EtcdRestore',
-  metadata: { name, namespace },
+  metadata: { name, namespace, ...(age === undefined ? {} : { annotations: { [AGE_ANNOTATION]: age } }) },
   spec: { clusterRef: { name: cluster }, source, clusterID, acceptDataLoss: true },
 });
 
@@ -181,26 +222,34 @@ const findSnapshotBlocker = (snapshot: EtcdSnapshot): Refusal | undefined => {
     : undefined;
 };
 
-const repeatWarning = (restores: readonly EtcdRestore[], snapshot: string, { name, now }: ClusterRef): string[] => {
+const repeatWarning = (restores: readonly EtcdRestore[], source: Source, { name, now }: ClusterRef): string[] => {
   const last = restores
     .filter(isForCluster(name))
-    .filter(({ spec, status }) => describeSource(spec.source) === snapshot && status?.phase === 'Complete')
+    .filter(
+      ({ spec, status }) => describeSource(spec.source) === describeSource(source) && status?.phase === 'Complete',
+    )
     .map(({ status }) => status?.completionTime ?? '')
     .toSorted()
     .at(-1);
   return last === undefined
     ? []
     : [
-        `${name} was already restored from this snapshot ${since(now, last)} ago. Restoring it again would lose everything written since.`,
+        `${name} was already restored from ${source.archive === undefined ? 'this snapshot' : describeSource(source)} ${since(now, last)} ago. Restoring it again would lose everything written since.`,
       ];
 };
 
 const WITHOUT_HASH =
   "A copy of member/snap/db may lack the member's last writes, and without a hash, damage to it can go undetected.";
 
-type RestoreRequest = {
-  /** The name of an EtcdSnapshot or the URI of a file, or undefined to list the snapshots. */
+const LATEST_UNDOES_NOTHING =
+  'The last archived revision includes any mistaken writes. To undo one, specify a time or revision before it.';
+
+export type RestoreRequest = {
+  /** The name of an EtcdSnapshot or the URI of a file or, with a target, of an archive. */
   readonly snapshot: string | undefined;
+  readonly target: ArchiveTarget | undefined;
+  /** The value of `--at`, if it is relative. */
+  readonly age: string | undefined;
   readonly skipHashCheck: boolean;
   readonly restores: readonly EtcdRestore[];
   /** The cluster's current revision, if a member could be queried. */
@@ -210,21 +259,115 @@ type RestoreRequest = {
   readonly keptBy: string | undefined;
 };
 
+const isSameRequest = (
+  { metadata, spec: { source } }: EtcdRestore,
+  { snapshot, target, age }: RestoreRequest,
+): boolean => {
+  const isSameAge = age !== undefined && metadata.annotations?.[AGE_ANNOTATION] === age;
+  return (
+    describeLocation(source) === snapshot &&
+    equalJson(source.archive, isSameAge ? { ...target, time: source.archive?.time } : target)
+  );
+};
+
+const toChoice = ({ quorum, now }: ClusterRef, snapshot: EtcdSnapshot, revision: string | undefined): Choice => ({
+  snapshot: snapshot.metadata.name ?? '',
+  ...omitUndefined({ takenAt: snapshot.status?.completionTime, revision: snapshot.status?.revision }),
+  loses: describeLoss(snapshot, ifKnown(quorum)?.status ?? {}, revision, now),
+});
+
+const listSources = (
+  observed: ObservedCluster,
+  snapshots: readonly EtcdSnapshot[],
+  revision: string | undefined,
+  kubectl: Kubectl,
+): ClusterRestore => {
+  const { name } = observed;
+  const choices = snapshots
+    .filter((one) => one.spec.clusterRef.name === name && findSnapshotBlocker(one) === undefined)
+    .map((one) => toChoice(observed, one, revision))
+    .toSorted((a, b) => (b.takenAt ?? '').localeCompare(a.takenAt ?? ''));
+  const actions = [
+    ...(choices.length === 0
+      ? []
+      : [{ purpose: 'restore a snapshot', command: kubectl(`etcd restore ${name} SNAPSHOT`) }]),
+    ...suggestTargets(observed, kubectl),
+  ];
+  const says = actions.length === 0 ? `${name} has no snapshot that can be restored.` : 'Nothing was changed.';
+  return {
+    ...buildReport(observed, 'Refused', says, ...actions),
+    ...omitUndefined({ revision, windows: observedArchive(observed) && knownWindows(observed) }),
+    choices,
+  };
+};
+
+type Selection =
+  | { readonly source: Source; readonly loses: string; readonly choice?: Choice }
+  | { readonly refusal: Refusal };
+
+const selectSnapshot = (
+  observed: ObservedCluster,
+  snapshots: readonly EtcdSnapshot[],
+  { snapshot: wanted = '', skipHashCheck, revision }: RestoreRequest,
+  kubectl: Kubectl,
+): Selection => {
+  if (isFileURI(wanted)) {
+    const file = parseFileURI(wanted, ifKnown(observed.etcdCluster)?.spec.backup);
+    if ('refusal' in file) return file;
+    const loses = 'everything that is not in this file (amount unknown)';
+    const source = { ...file.source, ...(skipHashCheck ? { skipHashCheck } : {}) };
+    return { source, loses, choice: { snapshot: wanted, loses } };
+  }
+  if (skipHashCheck)
+    return { refusal: ['--skip-hash-check applies only to a file, because every EtcdSnapshot has a hash.'] };
+  const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
+  if (chosen === undefined) {
+    const see = { purpose: 'list the available snapshots', command: kubectl(`etcd restore ${observed.name}`) };
+    return { refusal: [`There is no EtcdSnapshot ${wanted}.`, see] };
+  }
+  const refusal = findSnapshotBlocker(chosen);
+  if (refusal !== undefined) return { refusal };
+  const choice = toChoice(observed, chosen, revision);
+  return { source: { snapshotRef: { name: wanted } }, loses: choice.loses, choice };
+};
+
+const selectArchive = (
+  observed: ObservedCluster,
+  archive: ArchiveTarget,
+  { snapshot: uri, revision }: RestoreRequest,
+  kubectl: Kubectl,
+): Selection => {
+  if (uri === undefined) {
+    const refusal = findTargetBlocker(observed, archive, kubectl);
+    return refusal === undefined
+      ? { source: { archive }, loses: describeTargetLoss(observed, archive, revision) }
+      : { refusal };
+  }
+  const backup = (observed.schedule && ifKnown(observed.schedule)?.spec) ?? ifKnown(observed.etcdCluster)?.spec.backup;
+  const directory = parseFileURI(uri, backup);
+  if ('refusal' in directory) return directory;
+  return {
+    source: { ...directory.source, ...omitUndefined({ encryption: backup?.destination?.encryption }), archive },
+    loses: 'everything that is not in this archive at that point (amount unknown)',
+  };
+};
+
 /**
  * What a restore would do, or why it is refused. `snapshots` are all those in the namespace, including other clusters'.
  */
 export const planRestore = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
-  { snapshot: wanted, skipHashCheck, restores, revision, restoreName, keptBy }: RestoreRequest,
+  request: RestoreRequest,
   kubectl: Kubectl,
 ): ClusterRestore => {
-  const { name, now } = observed;
+  const { name } = observed;
+  const { snapshot, target, skipHashCheck, restores, revision, keptBy } = request;
+  const hasSource = snapshot !== undefined || target !== undefined;
   const open = findActiveRestore(restores, name);
   if (open !== undefined) {
-    const from = describeSource(open.spec.source);
-    if (wanted === undefined || from === wanted) return followRestore(observed, open, kubectl);
-    const other = `${name} is already being restored, from ${from ?? 'a store'}.`;
+    if (!hasSource || isSameRequest(open, request)) return followRestore(observed, open, kubectl);
+    const other = `${name} is already being restored, from ${describeSource(open.spec.source) ?? 'a store'}.`;
     return buildReport(observed, 'Refused', other, {
       purpose: 'watch its progress',
       command: kubectl(`etcd restore ${name}`),
@@ -232,33 +375,24 @@ export const planRestore = (
   }
   const quorum = ifKnown(observed.quorum);
   const clusterID = quorum?.status?.clusterID;
-  const toChoice = (one: EtcdSnapshot): Choice => ({
-    snapshot: one.metadata.name ?? '',
-    ...omitUndefined({ takenAt: one.status?.completionTime, revision: one.status?.revision }),
-    loses: describeLoss(one, quorum?.status ?? {}, revision, now),
-  });
   const refusal = findClusterBlocker(name, quorum, kubectl);
   if (refusal !== undefined || clusterID === undefined) return buildReport(observed, 'Refused', ...(refusal ?? ['']));
-  if (wanted === undefined) {
-    const choices = snapshots
-      .filter((one) => one.spec.clusterRef.name === name && findSnapshotBlocker(one) === undefined)
-      .map(toChoice)
-      .toSorted((a, b) => (b.takenAt ?? '').localeCompare(a.takenAt ?? ''));
-    const says: Refusal =
-      choices.length === 0
-        ? [`${name} has no snapshot that can be restored.`]
-        : [
-            'Nothing was changed.',
-            { purpose: 'restore one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
-          ];
-    return { ...buildReport(observed, 'Refused', ...says), ...omitUndefined({ revision }), choices };
-  }
-  const ready = (choice: Choice, source: Source): ClusterRestore => ({
-    ...buildReport(observed, 'Ready', `${name} would lose ${choice.loses}.`),
+  if (!hasSource) return listSources(observed, snapshots, revision, kubectl);
+  const selection =
+    target === undefined
+      ? selectSnapshot(observed, snapshots, request, kubectl)
+      : selectArchive(observed, target, request, kubectl);
+  if ('refusal' in selection) return buildReport(observed, 'Refused', ...selection.refusal);
+  const { source, loses, choice } = selection;
+  // The end of the current history is a different point each time.
+  const isMoving = target?.latest === true && target.clusterID === undefined;
+  return {
+    ...buildReport(observed, 'Ready', `${name} would lose ${loses}.`),
     ...omitUndefined({ revision }),
-    choices: [choice],
+    loses,
+    choices: choice === undefined ? [] : [choice],
     remarks: [
-      ...repeatWarning(restores, wanted, observed),
+      ...(isMoving ? [LATEST_UNDOES_NOTHING] : repeatWarning(restores, source, observed)),
       ...(skipHashCheck ? [WITHOUT_HASH] : []),
       ...clientAdvice(observed),
       ...(keptBy === undefined
@@ -267,27 +401,6 @@ export const planRestore = (
             `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
           ]),
     ],
-    manifest: buildRestore(observed, source, clusterID, restoreName),
-  });
-  if (isFileURI(wanted)) {
-    const file = parseFileURI(wanted, ifKnown(observed.etcdCluster)?.spec.backup);
-    if ('refusal' in file) return buildReport(observed, 'Refused', ...file.refusal);
-    const choice = { snapshot: wanted, loses: 'everything that is not in this file (amount unknown)' };
-    return ready(choice, { ...file.source, ...(skipHashCheck ? { skipHashCheck } : {}) });
-  }
-  if (skipHashCheck) {
-    return buildReport(
-      observed,
-      'Refused',
-      '--skip-hash-check applies only to a file, because every EtcdSnapshot has a hash.',
-    );
-  }
-  const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
-  if (chosen === undefined) {
-    const see = { purpose: 'list the available snapshots', command: kubectl(`etcd restore ${name}`) };
-    return buildReport(observed, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
-  }
-  const snapshotBlocker = findSnapshotBlocker(chosen);
-  if (snapshotBlocker !== undefined) return buildReport(observed, 'Refused', ...snapshotBlocker);
-  return ready(toChoice(chosen), { snapshotRef: { name: wanted } });
+    manifest: buildRestore(observed, source, clusterID, request),
+  };
 };

@@ -1,37 +1,42 @@
 /** Formats a restore plan: what would be lost, then the steps. */
 
 import { taskProgressText } from '../../advice/progress-text.ts';
+import { windowsText } from '../../cluster/archive-text.ts';
 import { ago, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
+import { describeSource, type Source, sourceNoun } from './file-source.ts';
 import type { ClusterRestore } from './model.ts';
 
 const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
-  table(
-    page,
-    ['SNAPSHOT', 'CREATED', 'REVISION', 'RESTORING IT LOSES'],
-    choices.map(({ snapshot, takenAt, revision = '?', loses }) => [
-      snapshot,
-      ago(Date.parse(at), takenAt) ?? '?',
-      revision,
-      loses,
-    ]),
-  );
+  choices.length === 0
+    ? []
+    : table(
+        page,
+        ['SNAPSHOT', 'CREATED', 'REVISION', 'RESTORING IT LOSES'],
+        choices.map(({ snapshot, takenAt, revision = '?', loses }) => [
+          snapshot,
+          ago(Date.parse(at), takenAt) ?? '?',
+          revision,
+          loses,
+        ]),
+      );
 
-const STEPS = [
-  'The operator first verifies the snapshot on a new volume while the cluster keeps serving.',
+const describeSteps = (source: Source): string[] => [
+  `The operator first verifies the ${sourceNoun(source)} on a new volume while the cluster keeps serving.`,
   'The cluster is then unavailable for a few seconds, and clients must restart their watches.',
   'The replaced data stays on its volumes until you delete it.',
 ];
 
-export const restoreText = (page: Page, report: ClusterRestore): string | undefined => {
-  const { choices, remarks, name, stage } = report;
-  if (choices.length === 0) return undefined;
-  if (stage !== 'Ready') return sections(choicesText(page, report), [taskProgressText(page, report)]);
-  const [choice] = choices;
+export const restoreText = (page: Page, report: ClusterRestore): string => {
+  const { windows = [], remarks, name, stage, loses = '', manifest } = report;
+  if (stage !== 'Ready' || manifest === undefined)
+    return sections(choicesText(page, report), windowsText(page, windows), [taskProgressText(page, report)]);
+  const { source } = manifest.spec;
+  const from = `${source.archive === undefined ? 'snapshot ' : ''}${describeSource(source)}`;
   return sections(
-    [colourize(page, 'bold', `This replaces all data in ${name} with the contents of snapshot ${choice?.snapshot}.`)],
+    [colourize(page, 'bold', `This replaces all data in ${name} with the contents of ${from}.`)],
     [
-      ...labelled(page, 'Lost', [choice?.loses ?? ''], 'bad'),
-      ...labelled(page, 'Steps', STEPS),
+      ...labelled(page, 'Lost', [loses], 'bad'),
+      ...labelled(page, 'Steps', describeSteps(source)),
       ...(remarks.length === 0 ? [] : labelled(page, 'Note', remarks, 'warn')),
     ],
   );

@@ -2,19 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { formatBytes } from '../../../api/bytes.ts';
-import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { helperSource } from '../../../api/helper-pod.ts';
-import { LABELS, withNameSuffix } from '../../../api/names.ts';
-import { proxyUrlProblem } from '../../../api/proxy-url.ts';
-import { withoutDefaultIDs } from '../../../api/user-ids.ts';
-import { type Resource, resources } from '../../../runtime/ports/kube.ts';
-import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
+import { withNameSuffix } from '../../../api/names.ts';
+import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { createReader, type Reader, readAll, tryRead } from '../../cli/read.ts';
+import { buildStorePod, STORE_POD_OPTIONS } from '../../cli/store-pod.ts';
 import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
-import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { labelled, sections } from '../../util/terminal.ts';
 import { readSnapshot } from './command.ts';
@@ -27,59 +19,23 @@ export type SnapshotDownload = Saved & {
   readonly name: string;
 };
 
-/** Replaces the recorded proxy, which may have changed since the snapshot was stored. An empty URL removes it. */
-const withProxy = (snapshot: EtcdSnapshot, url: string | undefined): EtcdSnapshot => {
-  if (url === undefined) return snapshot;
-  const { storeProxy, ...status } = snapshot.status ?? {};
-  if (url === '') return { ...snapshot, status };
-  const problem = proxyUrlProblem(url);
-  if (problem !== undefined) throw new CommandError(`--store-proxy ${problem}.`);
-  return { ...snapshot, status: { ...status, storeProxy: { ...storeProxy, url } } };
-};
-
-/** Undefined if the cluster has no member Pod, or the user cannot list Pods. */
-const readMemberPod = async (
-  { kube, ...options }: Reader,
-  namespace: string,
-  cluster: string,
-): Promise<Pod | undefined> => {
-  const labelSelector = `${LABELS.cluster}=${cluster},${LABELS.incarnation}`;
-  const pods = await tryRead(
-    'the member Pods',
-    'list pods',
-    kube.list(resources.pods, { namespace, labelSelector, ...options }),
-  );
-  return ifKnown(pods)?.items[0];
-};
-
-const buildDownloadPod = async (
-  ctx: CommandContext,
-  name: string,
-  given: string | undefined,
-  nodeIdentity: boolean,
-  proxy: string | undefined,
-): Promise<Pod> => {
-  const connection = await ctx.connect();
-  const { namespace, kubectl } = connection;
-  const snapshot = withProxy(await readSnapshot(ctx, name), proxy);
-  const cluster = snapshot.spec.clusterRef.name;
-  const reader = createReader(connection, ctx);
-  const members = await readAll(reader, resources.etcdmembers as Resource<EtcdMember>, namespace);
-  const image = given ?? snapshot.status?.agentImage ?? '';
+const buildDownloadPod = async (ctx: CommandContext, name: string, options: CommandArgs['options']): Promise<Pod> => {
+  const { kubectl } = await ctx.connect();
+  const snapshot = await readSnapshot(ctx, name);
   const { downloadPod } = await import('../../lazy.ts');
   const own = withNameSuffix(name, `-download-${randomBytes(3).toString('hex')}`);
-  const pod = downloadPod(snapshot, own, { image, nodeIdentity }, helperSource(cluster, members));
-  if (pod?.spec === undefined) {
-    throw new CommandError(
-      `Snapshot ${name} is not complete, or is being deleted. To list the snapshots: ${kubectl('etcd snapshot list')}`,
-    );
-  }
-  // Without a member Pod to compare with, the image's user or one that the platform assigns is the safe choice.
-  const running = await readMemberPod(reader, namespace, cluster);
-  if (image !== '') return { ...pod, spec: withoutDefaultIDs(pod.spec, running?.spec) };
-  throw new CommandError(
-    `EtcdSnapshot ${name} does not record the operator image. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
-  );
+  return await buildStorePod(ctx, options, {
+    cluster: snapshot.spec.clusterRef.name,
+    destination: snapshot.spec.destination,
+    recorded: () => snapshot.status,
+    build: (settings, member) => {
+      const pod = downloadPod(snapshot, own, settings, member);
+      if (pod !== undefined) return pod;
+      throw new CommandError(
+        `Snapshot ${name} is not complete, or is being deleted. To list the snapshots: ${kubectl('etcd snapshot list')}`,
+      );
+    },
+  });
 };
 
 /** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
@@ -101,27 +57,13 @@ export const snapshotDownload: Command = {
   summary: 'Download a snapshot to a local file, verified and decrypted',
   argument: { name: '<snapshot>', description: 'Name of the EtcdSnapshot', names: 'snapshots' },
   second: { name: '[file]', description: 'File to create (defaults to the snapshot name with .db)', names: 'new' },
-  options: [
-    { flags: '--image <image>', description: 'Operator image to use if status.agentImage can no longer be pulled' },
-    { flags: '--store-proxy <url>', description: 'HTTP proxy to use instead of status.storeProxy (empty for none)' },
-    // Opt-in, because a tenant chooses the store and would see the node's token in every request.
-    {
-      flags: '--node-identity',
-      description: "Authenticate with the node's cloud identity (only for a store that you trust)",
-    },
-  ],
+  options: STORE_POD_OPTIONS,
   helpFooter: `
 Running clusters are not affected.
 Exits with 0 once the file is written and verified, and with 1 otherwise.`,
   run: reporting<SnapshotDownload>({
     report: async (ctx, { name = '', rest, options }) => {
-      const pod = await buildDownloadPod(
-        ctx,
-        name,
-        options.image as string | undefined,
-        options.nodeIdentity === true,
-        options.storeProxy as string | undefined,
-      );
+      const pod = await buildDownloadPod(ctx, name, options);
       const why = 'Downloading needs a temporary Pod to read from the store.';
       const saved = await runInTemporaryPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };

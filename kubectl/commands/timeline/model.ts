@@ -51,6 +51,7 @@ const COVERED_REASONS = new Set<string>([
   'RestoreVerifying',
   'Recovering',
   'BackupPending',
+  'ArchivePending',
   'BackupFresh',
   'Scheduled',
 ] satisfies Reason[]);

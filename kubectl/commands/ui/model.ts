@@ -7,6 +7,7 @@ import { DATA_VOLUME } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
+import { showHistory } from '../../advice/archive-actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
 import {
   ifKnown,
@@ -58,6 +59,8 @@ export type ClusterPage = {
   readonly snapshots?: SnapshotList;
   /** Commands that take a missing snapshot or run a missing restore test. */
   readonly backupActions: readonly Action[];
+  /** Shown with the windows of a continuous backup. */
+  readonly archiveActions: readonly Action[];
   readonly measures: readonly MemberMetrics[];
   readonly database: Database;
   /** Usage by key prefix. Absent until a restore test has measured it. */
@@ -162,6 +165,7 @@ export const buildClusterPage = (facts: PageInput, kubectl: Kubectl): ClusterPag
       editRevertedBy: suggestsEdit ? explanation.keptBy : undefined,
     }),
     backupActions: suggestBackupActions(observed, snapshots, kubectl),
+    archiveActions: status.archive === undefined ? [] : [showHistory(name, kubectl)],
     measures,
     database: describeDatabase(collectSizes(snapshots, history), measures, smallestVolume(observed)),
     notShown: [...new Map(missing.map((one) => [one.what, one])).values()],

@@ -17,6 +17,7 @@ import type { PageEvent } from '../events.ts';
 import type { DiskLatency, MemberMetrics } from '../metrics.ts';
 import type { ClusterPage } from '../model.ts';
 import { formatTimestamps, reasonTitle } from '../words.ts';
+import { archiveSection } from './archive.ts';
 import {
   clusterStateLabel,
   command,
@@ -80,7 +81,7 @@ const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Renderab
         ${
           unheard.length === 0
             ? nothing
-            : html`<p>Wait before you recover: ${unheard.join(' and ')} ${unheard.length === 1 ? 'is' : 'are'} running but not responding, and may have newer data than the snapshot.</p>`
+            : html`<p>Wait before you recover: ${unheard.join(' and ')} ${unheard.length === 1 ? 'is' : 'are'} running but not responding, and may have newer data than the backup.</p>`
         }
         ${consents.map(({ says, line }) => html`<p>${says}</p>${command(line)}`)}
       </details>`;
@@ -293,7 +294,7 @@ export const clusterView = (page: ClusterPage, home: string): TemplateResult => 
       ${explanation.runtimeProblem === undefined ? nothing : html`<p>${statusLabel('bad', explanation.runtimeProblem)}</p>`}
     </header>
     ${diagnosisSection(page, now)} ${membersSection(page)} ${databaseSection(page, now)} ${timelineSection(page)}
-    ${backupsSection(page, now)} ${certificatesSection(page, now)} ${usersSection(page, now)}
+    ${backupsSection(page, now)} ${archiveSection(page, now)} ${certificatesSection(page, now)} ${usersSection(page, now)}
     ${policiesSection(page, now)} ${notShownSection(page.notShown)}
   `;
 };

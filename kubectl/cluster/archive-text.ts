@@ -1,0 +1,52 @@
+/** Formats the state of a continuous backup. */
+import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
+import { formatBytes } from '../../api/bytes.ts';
+import { pluralize } from '../../api/pluralize.ts';
+import { ago, type Cell, duration, labelled, type Page, table } from '../util/terminal.ts';
+import { type ArchiveSpan, withGaps } from './archive.ts';
+
+export const spanRevisions = ({ restorable, fromRevision, toRevision }: ArchiveSpan): string =>
+  restorable ? `${fromRevision} to ${toRevision}` : `between ${fromRevision} and ${toRevision}`;
+
+export const spanLength = ({ from, to }: ArchiveSpan): string => duration(Date.parse(to) - Date.parse(from));
+
+/** Times are not rounded, so that each is a valid target. */
+export const windowsText = (page: Page, windows: readonly ArchiveWindow[]): string[] =>
+  windows.length === 0
+    ? []
+    : table(
+        page,
+        ['ARCHIVE', 'FROM', 'TO', 'LENGTH', 'REVISIONS'],
+        withGaps(windows).map((span): Cell[] => [
+          span.restorable ? 'restorable' : { text: 'gap', tone: 'warn' },
+          span.from,
+          span.to,
+          spanLength(span),
+          spanRevisions(span),
+        ]),
+      );
+
+/** The status is written only every few minutes, so the age of `archivedUntil` is not the lag. */
+export const formatLag = ({ lagSeconds, archivedUntil }: Partial<ArchiveStatus>, now: number): string => {
+  if (archivedUntil === undefined) return 'lag unknown';
+  if (lagSeconds === undefined) return `lag unknown, last known to be complete ${ago(now, archivedUntil)}`;
+  const lagMs = lagSeconds * 1_000;
+  return `lag ${lagMs === 0 ? 'under 1 s' : duration(lagMs)} as of ${ago(now - lagMs, archivedUntil)}`;
+};
+
+export const formatReach = ({ windows = [], sizeBytes }: Partial<ArchiveStatus>, now: number): string => {
+  const [oldest, ...later] = windows;
+  if (oldest === undefined) return 'no restorable window reported';
+  const gaps = later.length === 0 ? 'without gaps' : `with ${pluralize(later.length, 'gap')}`;
+  return `restorable from ${ago(now, oldest.from)} ${gaps}${sizeBytes === undefined ? '' : ` (${formatBytes(sizeBytes)})`}`;
+};
+
+export const archiveText = (page: Page, archive: Partial<ArchiveStatus> | undefined, now: number): string[] => {
+  if (archive === undefined) return [];
+  const { windows = [], damaged = [], lagSeconds } = archive;
+  const tone = windows.length === 1 && lagSeconds !== undefined ? undefined : 'warn';
+  return [
+    ...labelled(page, 'Archive', [`${formatReach(archive, now)}, ${formatLag(archive, now)}`], tone),
+    ...(damaged.length === 0 ? [] : labelled(page, '', [`damaged: ${damaged.join(', ')}`], 'bad')),
+  ];
+};

@@ -1,0 +1,67 @@
+/** What the API objects record about a cluster's continuous backup. */
+
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
+import { GROUP, LABELS } from '../../api/names.ts';
+import { ifKnown, type ObservedCluster } from './observed.ts';
+
+const ARCHIVER_LABEL = `${GROUP}/archiver`;
+
+export const ARCHIVE_GUIDE = 'docs/guides/continuous-backup.md';
+
+/** As in the controller, the schedule from `spec.backup` wins. The API server lists the others by name. */
+export const findContinuousSchedule = (
+  cluster: string,
+  schedules: readonly EtcdSnapshotSchedule[],
+): EtcdSnapshotSchedule | undefined => {
+  const own = schedules.filter(({ spec }) => spec.clusterRef.name === cluster && spec.continuous !== undefined);
+  return own.find(({ metadata }) => metadata.name === cluster) ?? own[0];
+};
+
+type Observed = Pick<ObservedCluster, 'schedule' | 'etcdCluster'>;
+
+/**
+ * Undefined without continuous backup, and empty until the archiver has reported. The EtcdCluster is only a fallback,
+ * because its status lags and its spec lacks what policies add.
+ */
+export const observedArchive = ({ schedule, etcdCluster }: Observed): Partial<ArchiveStatus> | undefined => {
+  const own = schedule && ifKnown(schedule);
+  if (own !== undefined) return own.status?.archive ?? {};
+  const cluster = ifKnown(etcdCluster);
+  return cluster?.status?.backups?.archive ?? (cluster?.spec.backup?.continuous && {});
+};
+
+export const archiverSelector = (cluster: string): string => `${LABELS.snapshotOf}=${cluster},${ARCHIVER_LABEL}`;
+
+export const isArchiverOf =
+  (cluster: string) =>
+  ({ metadata: { labels = {} } = {} }: Pod): boolean =>
+    labels[LABELS.snapshotOf] === cluster && ARCHIVER_LABEL in labels;
+
+export const isClusterID = (text: string): boolean => /^[0-9a-f]{1,16}$/.test(text);
+
+export const isRevision = (text: string): boolean => /^[1-9]\d{0,14}$/.test(text);
+
+/** The history of a cluster ID that a restore or a recovery has replaced. */
+export type EarlierHistory = { readonly clusterID: string; readonly replacedAt: string };
+
+/** Newest first. The archive may not contain them, or not any more. */
+export const earlierHistories = ({ quorum }: Pick<ObservedCluster, 'quorum'>): EarlierHistory[] => {
+  const { pastRestores = [], recovered = [] } = ifKnown(quorum)?.status ?? {};
+  return [...pastRestores.filter(({ outcome }) => outcome === 'Complete'), ...recovered]
+    .flatMap(({ lostClusterID: clusterID = '', at }) => (isClusterID(clusterID) ? [{ clusterID, replacedAt: at }] : []))
+    .sort((a, b) => Date.parse(b.replacedAt) - Date.parse(a.replacedAt));
+};
+
+/** A restorable window, or the gap between two. The bounds of a gap are the nearest points that can be restored. */
+export type ArchiveSpan = ArchiveWindow & { readonly restorable: boolean };
+
+export const withGaps = (windows: readonly ArchiveWindow[]): ArchiveSpan[] =>
+  windows.flatMap((window, at) => {
+    const next = windows[at + 1];
+    const own = { ...window, restorable: true };
+    if (next === undefined) return [own];
+    const gap = { from: window.to, to: next.from, fromRevision: window.toRevision, toRevision: next.fromRevision };
+    return [own, { ...gap, restorable: false }];
+  });

@@ -1,0 +1,93 @@
+/** How the commands that are not specific to continuous backup present it. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { resources } from '../../runtime/ports/kube.ts';
+import { remedyFor } from '../advice/advice.ts';
+import type { Connection } from '../cli/command.ts';
+import { complete } from '../cli/complete.ts';
+import { grammar } from '../program.ts';
+import { archivedCluster, minute, putArchiver, RESTORED, WINDOWS } from './archive.fixture.ts';
+import { logs } from './logs/command.ts';
+import { recover } from './recover/command.ts';
+import { belongsTo } from './report/model.ts';
+import { status } from './status/command.ts';
+import { forbidding, NAMESPACE, runAs } from './user.fixture.ts';
+
+const demo = { name: 'demo' };
+
+describe('continuous backup', () => {
+  it('appears in status with its gaps and the lag at the last observation', async () => {
+    const api = archivedCluster();
+    assert.match(
+      (await runAs(api, status, demo)).output,
+      /Archive +restorable from 25 min ago with 1 gap, lag 1 s as of 2 min ago\n/,
+    );
+    assert.deepEqual(JSON.parse((await runAs(api, status, demo, { output: 'json' })).output).archive.windows, WINDOWS);
+    const off = archivedCluster({ schedule: { continuous: undefined } });
+    assert.doesNotMatch((await runAs(off, status, demo)).output, /Archive/);
+  });
+
+  it('does not appear healthy in status if it is unknown or damaged', async () => {
+    const api = archivedCluster({
+      spec: { backup: { continuous: {} } },
+      archive: { lagSeconds: undefined, damaged: ['x'] },
+    });
+    assert.match(
+      (await runAs(api, status, demo)).output,
+      /lag unknown, last known to be complete 3 min ago\n +damaged: x/,
+    );
+    const { output } = await runAs(forbidding(api, 'list etcdsnapshotschedules'), status, demo);
+    assert.match(output, /no restorable window reported, lag unknown.*permission to list etcdsnapshotschedules/s);
+  });
+
+  it('is offered by recover, which clears the source of an earlier recovery', async () => {
+    const uri = 'pvc://backups/team-a/demo_archive';
+    const line = (source: string): string => `recovery: {${source}, clusterID: "c1", acceptDataLoss: true}`;
+    const recoveryOptions = [
+      { description: '', spec: line('survivor: demo-2'), survivor: 'demo-2' },
+      { description: '', spec: line('source: {archive: {latest: true}}'), archive: uri },
+    ];
+    const source = { pvc: { claimName: 'old', subPath: 'x' }, archive: { revision: '5', clusterID: 'b0' } };
+    const api = archivedCluster({
+      spec: { recovery: { source, clusterID: 'c0', acceptDataLoss: true } },
+      quorum: {
+        phase: 'QuorumLost',
+        survivors: [{ member: 'demo-2', revision: '190', source: 'status' }],
+        archive: { uri, revision: '200', time: minute(27) },
+        loss: { lastRevision: '203' },
+        conditions: [{ type: 'Available', status: 'False', reason: 'QuorumLost' }],
+        conditionDetails: [{ type: 'Available', recoveryOptions }],
+      },
+    });
+    const { output } = await runAs(api, recover, { ...demo, options: { from: 'archive' } }, { answer: () => 'c1' });
+    assert.match(output, /archive +200 or later +3 min ago +at worst revisions 201 to 203.*\n +demo-2 +member +190/);
+    const written = await api.server.kube.get({ resource: resources.etcdclusters, namespace: NAMESPACE, ...demo });
+    assert.deepEqual(written?.spec.recovery?.source, { archive: { latest: true } });
+  });
+
+  it('has advice that names the place where an unavailable target was set', () => {
+    const advice = (subject: object): string =>
+      JSON.stringify(
+        remedyFor('ArchiveTargetUnavailable', { cluster: 'demo', serving: false, ...subject }, String).actions,
+      );
+    assert.match(advice({ isBootstrapRestore: true }), /spec.bootstrap.restore.source.archive/);
+    assert.match(advice({}), /spec.recovery.source.archive/);
+    assert.match(advice({ serving: true }), /etcd restore demo/);
+  });
+
+  it("has the archiver's log in logs and report", async () => {
+    const api = archivedCluster();
+    putArchiver(api);
+    const kubectl = (args: string): string => (args.includes('--container=archiver') ? `${minute(29)} stored\n` : '');
+    assert.match((await runAs(api, logs, demo, { kubectl })).output, /archiver +info +stored/);
+    assert.equal(api.store.list(resources.pods).filter(belongsTo('demo')).length, 1);
+  });
+
+  it('completes latest and earlier cluster IDs', async () => {
+    const connection = { kube: archivedCluster({ quorum: RESTORED }).server.kube, namespace: NAMESPACE } as Connection;
+    const after = (flag: string) =>
+      complete(grammar(), ['restore', 'demo', flag, ''], async () => connection, new AbortController().signal);
+    assert.match(await after('--at'), /^latest\t/);
+    assert.match(await after('--cluster-id'), /^c0\tuntil /);
+  });
+});

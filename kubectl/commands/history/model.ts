@@ -1,0 +1,99 @@
+/** Builds the query and the result of `history`. */
+import type { History, HistoryEntry, HistoryQuery } from '../../../api/archive.ts';
+import type { Action, Kubectl } from '../../advice/actions.ts';
+import { earlierHistories } from '../../cluster/archive.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { ago, escapeControls } from '../../util/terminal.ts';
+import { formatTime } from '../../util/time-argument.ts';
+import { knownWindows, restoreAtCommand } from '../restore/archive-target.ts';
+
+export type BoundedQuery = HistoryQuery & { readonly since: string };
+
+export type ClusterHistory = BoundedQuery &
+  History & {
+    readonly apiVersion: typeof OUTPUT_VERSION;
+    readonly kind: 'ClusterHistory';
+    readonly name: string;
+    readonly namespace: string;
+    readonly at: string;
+    readonly actions: readonly Action[];
+  };
+
+/** The agent downloads the log of the whole range, whatever the prefix. */
+const DEFAULT_RANGE_MS = 3_600_000;
+
+/** Counts back from the end of the history, which is long ago if the cluster is down or was restored. */
+export const defaultSince = (observed: ObservedCluster, clusterID: string, until: string | undefined): string => {
+  const end =
+    until ??
+    knownWindows(observed, clusterID).at(-1)?.to ??
+    earlierHistories(observed).find((one) => one.clusterID === clusterID)?.replacedAt;
+  return formatTime((end === undefined ? observed.now : Date.parse(end)) - DEFAULT_RANGE_MS);
+};
+
+/** Sanitizing alone would turn control characters into spaces, so that different keys would look the same. */
+const escapeKey = (key: string): string => escapeControls(JSON.stringify(key).slice(1, -1), 'json');
+
+/** Shows how to undo a revision, with the largest deletion as the example, or else the newest revision. */
+const suggestRestore = (
+  { name, quorum }: ObservedCluster,
+  clusterID: string,
+  { entries, windows }: History,
+  kubectl: Kubectl,
+): Action[] => {
+  const before = ({ revision }: HistoryEntry): number => Number(revision) - 1;
+  const canUndo = (entry: HistoryEntry): boolean =>
+    windows.some((one) => Number(one.fromRevision) <= before(entry) && before(entry) <= Number(one.toRevision));
+  const example = entries
+    .filter(canUndo)
+    .sort((a, b) => a.deletes - b.deletes)
+    .at(-1);
+  if (example === undefined) return [];
+  const status = ifKnown(quorum)?.status;
+  const earlier = clusterID === status?.clusterID ? undefined : clusterID;
+  const purpose = `to undo a revision and all later writes to any key, restore the revision before it. For ${example.revision}`;
+  if (status?.phase !== 'QuorumLost')
+    return [{ purpose, command: kubectl(restoreAtCommand(name, String(before(example)), earlier)) }];
+  const target = `{revision: "${before(example)}"${earlier === undefined ? '' : `, clusterID: "${earlier}"`}}`;
+  return [
+    {
+      purpose: `${purpose}, since ${name} has lost quorum, set spec.recovery.source.archive to ${target}. Review the recovery first`,
+      command: kubectl(`etcd recover ${name}`),
+    },
+  ];
+};
+
+/** A search covers one cluster ID, so point to the others within its range. */
+const suggestEarlierHistories = (observed: ObservedCluster, query: BoundedQuery, kubectl: Kubectl): Action[] =>
+  earlierHistories(observed)
+    .filter((one) => one.clusterID !== query.clusterID && Date.parse(one.replacedAt) > Date.parse(query.since))
+    .map(({ clusterID, replacedAt }) => ({
+      purpose: `list the changes before the restore or recovery ${ago(observed.now, replacedAt)}`,
+      command: kubectl(`etcd history ${observed.name} --cluster-id ${clusterID}`),
+    }));
+
+export const buildHistory = (
+  observed: ObservedCluster,
+  query: BoundedQuery,
+  history: History,
+  kubectl: Kubectl,
+): ClusterHistory => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'ClusterHistory',
+  name: observed.name,
+  namespace: observed.namespace,
+  at: new Date(observed.now).toISOString(),
+  ...query,
+  entries: history.entries.map((entry) => ({
+    ...entry,
+    keys: entry.keys.map(({ key, deleted }) => ({ key: escapeKey(key), deleted })),
+  })),
+  truncated: history.truncated,
+  windows: history.windows,
+  skipped: history.skipped,
+  actions: [
+    ...suggestEarlierHistories(observed, query, kubectl),
+    ...suggestRestore(observed, query.clusterID, history, kubectl),
+  ],
+});

@@ -1,0 +1,123 @@
+/** Compares the target of a point-in-time recovery with what is known about the archive. */
+import type { ArchiveTarget, ArchiveWindow } from '../../../api/archive.ts';
+import type { Action, Kubectl } from '../../advice/actions.ts';
+import { showHistory } from '../../advice/archive-actions.ts';
+import type { Refusal } from '../../advice/progress.ts';
+import { ARCHIVE_GUIDE, earlierHistories, isRevision, observedArchive } from '../../cluster/archive.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
+import { ago, since } from '../../util/terminal.ts';
+
+/** The `maxItems` of `status.archive.windows`. A full list may omit older windows. */
+const MAX_WINDOWS = 16;
+
+export const describeTarget = ({ time, revision, clusterID }: ArchiveTarget): string =>
+  `${time ?? (revision === undefined ? 'the last archived revision' : `revision ${revision}`)}${clusterID === undefined ? '' : ` of cluster ID ${clusterID}`}`;
+
+/** The arguments for kubectl. */
+export const restoreAtCommand = (cluster: string, at: string, clusterID?: string): string =>
+  `etcd restore ${cluster} --at ${at}${clusterID === undefined ? '' : ` --cluster-id ${clusterID}`}`;
+
+export const revisionRange = (first: bigint, last: string): string =>
+  BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`;
+
+const currentID = ({ quorum }: ObservedCluster): string | undefined => ifKnown(quorum)?.status?.clusterID;
+
+/** @param last the cluster's current revision, if known */
+export const describeTargetLoss = (
+  observed: ObservedCluster,
+  target: ArchiveTarget,
+  last: string | undefined,
+): string => {
+  const { time, revision, clusterID = currentID(observed) } = target;
+  if (clusterID !== currentID(observed))
+    return `everything written under its current cluster ID, and everything after ${describeTarget(target)}`;
+  if (time !== undefined) {
+    const span = Date.parse(time) > observed.now ? 'which is in the future' : `the last ${since(observed.now, time)}`;
+    return `everything written after ${time} (${span})`;
+  }
+  if (revision === undefined) return 'any writes that have not been archived when the restore reads the archive';
+  return last !== undefined && BigInt(last) > BigInt(revision)
+    ? `${revisionRange(BigInt(revision) + 1n, last)}, and any later ones`
+    : `everything after revision ${revision} (${last === undefined ? 'amount unknown' : `the cluster is at revision ${last}`})`;
+};
+
+/** Just after a restore, the status still describes the previous cluster ID. */
+export const knownWindows = (observed: ObservedCluster, clusterID = currentID(observed)): readonly ArchiveWindow[] => {
+  const archive = observedArchive(observed);
+  return archive?.clusterID === clusterID ? (archive?.windows ?? []) : [];
+};
+
+/** Negative if the target is before the given point. Revisions have at most 15 digits, so they are safe integers. */
+const compareTarget = (target: ArchiveTarget, time: string, revision: string): number =>
+  target.time === undefined ? Number(target.revision) - Number(revision) : Date.parse(target.time) - Date.parse(time);
+
+/** Suggests the history that was current at the target's time or, for a revision, the previous one. */
+const suggestEarlierHistory = (observed: ObservedCluster, target: ArchiveTarget, kubectl: Kubectl): Action[] => {
+  const { time, revision = 'latest', clusterID } = target;
+  const all = earlierHistories(observed);
+  const found =
+    time === undefined ? all[0] : all.findLast(({ replacedAt }) => Date.parse(replacedAt) > Date.parse(time));
+  if (found === undefined || found.clusterID === clusterID) return [];
+  return [
+    {
+      purpose: `or use the history that a restore or recovery replaced ${ago(observed.now, found.replacedAt)}`,
+      command: kubectl(restoreAtCommand(observed.name, time ?? revision, found.clusterID)),
+    },
+  ];
+};
+
+/**
+ * Refuses only what the status rules out. It can be minutes old, so anything after its last window is left to the
+ * agent, which reads the archive before any member stops.
+ */
+export const findTargetBlocker = (
+  observed: ObservedCluster,
+  target: ArchiveTarget,
+  kubectl: Kubectl,
+): Refusal | undefined => {
+  const { name, schedule } = observed;
+  if (schedule?.known === true && observedArchive(observed) === undefined) {
+    return [
+      `${name} has no continuous backup, because spec.backup.continuous is not set. See ${ARCHIVE_GUIDE}`,
+      { purpose: 'list its snapshots instead', command: kubectl(`etcd restore ${name}`) },
+    ];
+  }
+  if (target.latest === true) return undefined;
+  const windows = knownWindows(observed, target.clusterID);
+  const index = windows.findIndex(({ to, toRevision }) => compareTarget(target, to, toRevision) <= 0);
+  const [previous, next] = [windows[index - 1], windows[index]];
+  if (next === undefined || compareTarget(target, next.from, next.fromRevision) >= 0) return undefined;
+  const nearest = (which: string, time: string, revision: string): Action[] => {
+    const command = kubectl(restoreAtCommand(name, revision, target.clusterID));
+    return isRevision(revision) ? [{ purpose: `restore the ${which}, from ${time}`, command }] : [];
+  };
+  const refused = `${name} cannot be restored to ${describeTarget(target)}`;
+  if (previous !== undefined) {
+    return [
+      `${refused}, which is in a gap of the archive.`,
+      ...nearest('last state before the gap', previous.to, previous.toRevision),
+      ...nearest('first state after the gap', next.from, next.fromRevision),
+    ];
+  }
+  if (windows.length >= MAX_WINDOWS) return undefined;
+  return [
+    `${refused}, which is before the oldest restorable window.`,
+    ...nearest('oldest state', next.from, next.fromRevision),
+    ...suggestEarlierHistory(observed, target, kubectl),
+    { purpose: 'or look for an older snapshot', command: kubectl(`etcd restore ${name}`) },
+  ];
+};
+
+/** The ways to restore from the archive, for a user who has named no source. Empty without continuous backup. */
+export const suggestTargets = (observed: ObservedCluster, kubectl: Kubectl): Action[] => {
+  if (observedArchive(observed) === undefined) return [];
+  const { name } = observed;
+  return [
+    showHistory(name, kubectl),
+    {
+      purpose: 'restore to a time or revision. The archive is usually further ahead than its status shows',
+      command: kubectl(restoreAtCommand(name, 'TARGET')),
+    },
+    ...suggestEarlierHistory(observed, { latest: true }, kubectl),
+  ];
+};

@@ -1,0 +1,27 @@
+/** What an edit means for point-in-time recovery. */
+import { parseAgeMs } from '../../api/age.ts';
+import { equalJson } from '../../api/equal-json.ts';
+import type { EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
+
+type Backup = Pick<EtcdSnapshotScheduleSpec, 'destination' | 'continuous'> | undefined;
+
+/** New credentials or keys do not move the archive. */
+const address = (backup: Backup): unknown => {
+  const { s3, pvc } = backup?.destination ?? {};
+  return s3 === undefined ? pvc : [s3.endpoint, s3.bucket, s3.key ?? ''];
+};
+
+export const archiveRemarks = (current: Backup, desired: Backup): string[] => {
+  const [before, after] = [current?.continuous, desired?.continuous];
+  if (before === undefined)
+    return after === undefined
+      ? []
+      : ['an archiver Pod starts, and point-in-time recovery is possible from its first base snapshot on'];
+  if (after === undefined) return ['continuous backup stops. The archive stays in the store until you delete it'];
+  if (!equalJson(address(current), address(desired)))
+    return ['continuous backup moves to the new destination. The existing archive is neither copied nor deleted'];
+  const [kept, keeps] = [before, after].map(({ keepFor = '7d' }) => keepFor);
+  return (parseAgeMs(keeps) ?? 0) < (parseAgeMs(kept) ?? 0)
+    ? [`archived data that is older than ${keeps} is permanently deleted`]
+    : [];
+};
