@@ -1,6 +1,7 @@
 /**
- * Builds the metadata and spec of every helper Pod: those that take, test, restore and download snapshots, recover a
- * cluster, reserve a volume or run etcdctl. They inherit from the members whatever a namespace may demand of a Pod.
+ * Builds the metadata and spec of every helper Pod: those that take, test, restore and download snapshots, archive
+ * writes, recover a cluster, reserve a volume or run etcdctl. They inherit from the members whatever a namespace may
+ * demand of a Pod.
  */
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
 import { equalJson } from './equal-json.ts';

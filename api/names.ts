@@ -51,6 +51,10 @@ export const LABELS = {
   snapshotOf: `${GROUP}/snapshot-of`,
   /** On an EtcdSnapshot: the name of the EtcdSnapshotSchedule that created it. */
   schedule: `${GROUP}/snapshot-schedule`,
+  /** On an archiver Pod: the name of its EtcdSnapshotSchedule. */
+  archiver: `${GROUP}/archiver`,
+  /** On the Pods that must share a node because they mount the same store: a hash of the volume's name. */
+  storeVolume: `${GROUP}/store-volume`,
   /** On a retained volume: the name of the deleted cluster. Replaces {@link LABELS.cluster}. */
   retained: `${GROUP}/retained-from`,
   /**
@@ -156,6 +160,8 @@ export const ANNOTATIONS = {
    * preserve it, so a recreated object does not run again.
    */
   origin: `${GROUP}/origin`,
+  /** On an archiver Pod: the node on which a restore was using the store's volume when the Pod was created. */
+  storeNode: `${GROUP}/store-node`,
   /** On a Job: a hash of its Pod template. A Job that cannot start is recreated when the template changes. */
   jobTemplate: `${GROUP}/job-template-hash`,
   /**
@@ -335,7 +341,7 @@ export const voterSelector = (cluster: string): Record<string, string> => ({
   [LABELS.role]: ROLE_VOTER,
 });
 
-/** Selects a cluster's snapshot Pods, which connect to its members. */
+/** Selects a cluster's snapshot and archiver Pods, which connect to its members. */
 export const snapshotSelector = (cluster: string): Record<string, string> => ({
   'app.kubernetes.io/name': SNAPSHOT_APP,
   [LABELS.snapshotOf]: cluster,

@@ -11,7 +11,7 @@ import { toAnnotations } from '../api/event-details.ts';
 import { API_VERSION } from '../api/names.ts';
 import { omitUndefined } from '../api/omit-undefined.ts';
 import release from '../package.json' with { type: 'json' };
-import { fetchProgress } from './adapters/agent-progress.ts';
+import { fetchArchiverReport, fetchProgress } from './adapters/agent-progress.ts';
 import { computeScheduleTimes } from './adapters/calendar.ts';
 import { createEtcdClients } from './adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from './adapters/etcd/health-probe.ts';
@@ -45,6 +45,7 @@ import { createDataHashProbe } from './controllers/observe/data-hashes.ts';
 import { createFreePagesProbe } from './controllers/observe/free-pages.ts';
 import { runPolicyCounter } from './controllers/policies/counting.ts';
 import { createQueues, type ReconcileContext } from './controllers/queues.ts';
+import { registerArchiveMetrics } from './controllers/snapshots/archive-metrics.ts';
 import { countCompletions, createBackupMetrics, updateBackupMetrics } from './controllers/snapshots/backup-metrics.ts';
 import { createUserCertificates } from './controllers/users/certificates.ts';
 import { clusterOfSubscriber } from './controllers/users/users.ts';
@@ -172,12 +173,15 @@ const ctx: ReconcileContext = {
   apiServer: access.server.origin,
   tracing,
   askProgress: fetchProgress,
+  askArchiver: fetchArchiverReport,
+  archives: new Map(),
   timesOf: computeScheduleTimes,
   acquireDefragPermit: createConcurrencyLimit(Math.max(1, Math.floor(options.workers / 4))),
   onDefragEnd: (outcome, reason) => metrics.defrags.inc({ outcome, reason }),
   onRestoreEnd: (outcome, reason) => metrics.restores.inc({ outcome, reason }),
 };
 
+registerArchiveMetrics(metrics.registry, ctx.archives);
 const queues = createQueues(ctx, metrics, options.workers);
 
 let leading = false;

@@ -55,8 +55,27 @@ const status: Schema = {
         },
       },
     },
+    needsBase: {
+      type: 'boolean',
+      description: 'Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.',
+    },
+    lastGapTime: time('When the last gap was detected.'),
     sizeBytes: { type: 'integer', format: 'int64', description: "Size of this cluster ID's base snapshots and log." },
     testedRevision: revision('Revision up to which restore tests have read the log'),
+    lastTestTime: time('When the last restore test that included the archive finished.'),
+    failure: {
+      type: 'object',
+      description: 'The last failed verification. It is removed when the archive passes a restore test.',
+      required: ['reason', 'message'],
+      properties: {
+        reason: { type: 'string', enum: ['ArchiveDamaged', 'ArchiveDiffers'], description: 'Reason in BackupHealthy.' },
+        message: { type: 'string', description: 'Human-readable details.' },
+        snapshot: {
+          type: 'string',
+          description: 'The EtcdSnapshot whose restore test found it. Unset if the archiver did.',
+        },
+      },
+    },
     damaged: {
       type: 'array',
       maxItems: 16,

@@ -28,6 +28,8 @@ const worstClusters = (ofMember: string): Panel['queries'] => ({
   '{{namespace}}/{{etcd_cluster}}': `topk(5, max by (namespace, etcd_cluster) (${ofMember}))`,
 });
 
+const bySchedule = (query: string): string => `max by (namespace, schedule) (${query})`;
+
 const fleet: Dashboard = {
   uid: 'etcd-operator-fleet',
   title: 'etcd: all clusters',
@@ -102,6 +104,28 @@ const fleet: Dashboard = {
         '{{namespace}}/{{schedule}}':
           'time() - max by (namespace, schedule) (etcd_operator_backup_last_success_timestamp_seconds)',
       },
+    },
+    {
+      title: 'Continuous backup lag',
+      description: 'The writes that a total loss would cost. The line breaks off while an archiver does not respond.',
+      unit: 's',
+      queries: { '{{namespace}}/{{schedule}}': bySchedule('etcd_operator_archive_lag_seconds') },
+    },
+    {
+      title: 'Newest restorable window',
+      description: 'How far back a continuous backup reaches without a gap. It drops to zero after a gap or a restore.',
+      unit: 's',
+      queries: {
+        '{{namespace}}/{{schedule}}': bySchedule(
+          'etcd_operator_archive_window_end_timestamp_seconds - etcd_operator_archive_window_start_timestamp_seconds',
+        ),
+      },
+    },
+    {
+      title: 'Archive size',
+      description: 'The base snapshots and log of a continuous backup. It should level off after keepFor.',
+      unit: 'bytes',
+      queries: { '{{namespace}}/{{schedule}}': bySchedule('etcd_operator_archive_size_bytes') },
     },
     {
       title: 'Time until certificate expiry',

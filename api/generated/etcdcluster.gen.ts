@@ -117,6 +117,10 @@ export type EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator =
 export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
+/**
+ * Reason in BackupHealthy.
+ */
+export type EtcdClusterBackupsArchiveFailureReason = 'ArchiveDamaged' | 'ArchiveDiffers';
 
 /**
  * EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
@@ -1672,6 +1676,23 @@ export interface EtcdClusterBackupsArchiveWindow {
   to: string;
 }
 /**
+ * The last failed verification. It is removed when the archive passes a restore test.
+ */
+export interface EtcdClusterBackupsArchiveFailure {
+  /**
+   * Reason in BackupHealthy.
+   */
+  reason: EtcdClusterBackupsArchiveFailureReason;
+  /**
+   * Human-readable details.
+   */
+  message: string;
+  /**
+   * The EtcdSnapshot whose restore test found it. Unset if the archiver did.
+   */
+  snapshot?: string;
+}
+/**
  * State of continuous backup when it was last observed. The archive may be further ahead.
  */
 export interface EtcdClusterBackupsArchive {
@@ -1702,6 +1723,14 @@ export interface EtcdClusterBackupsArchive {
    */
   windows?: EtcdClusterBackupsArchiveWindow[];
   /**
+   * Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.
+   */
+  needsBase?: boolean;
+  /**
+   * When the last gap was detected.
+   */
+  lastGapTime?: string;
+  /**
    * Size of this cluster ID's base snapshots and log.
    */
   sizeBytes?: number;
@@ -1709,6 +1738,14 @@ export interface EtcdClusterBackupsArchive {
    * Revision up to which restore tests have read the log, in decimal.
    */
   testedRevision?: string;
+  /**
+   * When the last restore test that included the archive finished.
+   */
+  lastTestTime?: string;
+  /**
+   * The last failed verification. It is removed when the archive passes a restore test.
+   */
+  failure?: EtcdClusterBackupsArchiveFailure;
   /**
    * Objects of the archive that failed verification. The windows do not rely on them.
    *

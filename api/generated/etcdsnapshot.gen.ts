@@ -19,6 +19,10 @@ export type EtcdSnapshotPhase = 'Pending' | 'Started' | 'Complete' | 'Failed';
  */
 export type EtcdSnapshotProofResult = 'Passed' | 'Failed' | 'Blocked';
 /**
+ * Equal or Different: whether a restore from the archive gives the snapshot's keys. Damaged: an object is damaged or missing. NotCompared: for example, the snapshot's revision is in no restorable window.
+ */
+export type EtcdSnapshotProofArchiveResult = 'Equal' | 'Different' | 'Damaged' | 'NotCompared';
+/**
  * True, False or Unknown.
  */
 export type EtcdSnapshotConditionStatus = 'True' | 'False' | 'Unknown';
@@ -241,6 +245,29 @@ export interface EtcdSnapshotRetention {
    */
   error?: string;
 }
+/**
+ * The test of the cluster's continuous backup. It does not affect the snapshot's own result.
+ */
+export interface EtcdSnapshotProofArchive {
+  /**
+   * Equal or Different: whether a restore from the archive gives the snapshot's keys. Damaged: an object is damaged or missing. NotCompared: for example, the snapshot's revision is in no restorable window.
+   */
+  result: EtcdSnapshotProofArchiveResult;
+  /**
+   * Human-readable details.
+   */
+  message: string;
+  /**
+   * Revision up to which the log was read, in decimal.
+   */
+  revision?: string;
+  /**
+   * Objects of the archive that failed verification.
+   *
+   * Items: File name of the object.
+   */
+  damaged?: string[];
+}
 export interface EtcdSnapshotProofSpacePrefixe {
   /**
    * The first two path segments, such as /registry/pods/, or more if nearly all data shares those two. Keys with no such prefix or a small one are counted under the part they have in common, which is empty for keys without a slash.
@@ -316,6 +343,10 @@ export interface EtcdSnapshotProof {
    * etcd's hash of the keyspace at that revision.
    */
   hash?: number;
+  /**
+   * The test of the cluster's continuous backup. It does not affect the snapshot's own result.
+   */
+  archive?: EtcdSnapshotProofArchive;
   /**
    * Space usage by key prefix. Unset if it could not be measured.
    */

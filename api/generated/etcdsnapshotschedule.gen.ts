@@ -24,6 +24,10 @@ export type EtcdSnapshotScheduleDestinationS3ServerSideEncryptionMode = 'AES256'
  */
 export type EtcdSnapshotScheduleLastProofResult = 'Passed' | 'Failed' | 'Blocked';
 /**
+ * Reason in BackupHealthy.
+ */
+export type EtcdSnapshotScheduleArchiveFailureReason = 'ArchiveDamaged' | 'ArchiveDiffers';
+/**
  * True, False or Unknown.
  */
 export type EtcdSnapshotScheduleConditionStatus = 'True' | 'False' | 'Unknown';
@@ -241,7 +245,7 @@ export interface EtcdSnapshotScheduleSpec {
    */
   timeZone?: string;
   /**
-   * Suspends the schedule. Stored snapshots are kept.
+   * Suspends the schedule and stops its archiver. Stored snapshots are kept.
    */
   suspend?: boolean;
   /**
@@ -316,6 +320,23 @@ export interface EtcdSnapshotScheduleArchiveWindow {
   to: string;
 }
 /**
+ * The last failed verification. It is removed when the archive passes a restore test.
+ */
+export interface EtcdSnapshotScheduleArchiveFailure {
+  /**
+   * Reason in BackupHealthy.
+   */
+  reason: EtcdSnapshotScheduleArchiveFailureReason;
+  /**
+   * Human-readable details.
+   */
+  message: string;
+  /**
+   * The EtcdSnapshot whose restore test found it. Unset if the archiver did.
+   */
+  snapshot?: string;
+}
+/**
  * State of continuous backup when it was last observed. The archive may be further ahead.
  */
 export interface EtcdSnapshotScheduleArchive {
@@ -346,6 +367,14 @@ export interface EtcdSnapshotScheduleArchive {
    */
   windows?: EtcdSnapshotScheduleArchiveWindow[];
   /**
+   * Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.
+   */
+  needsBase?: boolean;
+  /**
+   * When the last gap was detected.
+   */
+  lastGapTime?: string;
+  /**
    * Size of this cluster ID's base snapshots and log.
    */
   sizeBytes?: number;
@@ -353,6 +382,14 @@ export interface EtcdSnapshotScheduleArchive {
    * Revision up to which restore tests have read the log, in decimal.
    */
   testedRevision?: string;
+  /**
+   * When the last restore test that included the archive finished.
+   */
+  lastTestTime?: string;
+  /**
+   * The last failed verification. It is removed when the archive passes a restore test.
+   */
+  failure?: EtcdSnapshotScheduleArchiveFailure;
   /**
    * Objects of the archive that failed verification. The windows do not rely on them.
    *

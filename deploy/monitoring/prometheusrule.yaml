@@ -54,6 +54,21 @@ spec:
           annotations:
             summary: Backups of {{ $labels.namespace }}/{{ $labels.schedule }} are unhealthy ({{ $labels.reason }})
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdbackupunhealthy
+        - alert: EtcdArchiveLagging
+          expr: max by (namespace, schedule) (etcd_operator_archiver_up) unless max by (namespace, schedule) (etcd_operator_archive_lag_seconds) <= 60
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The archiver of {{ $labels.namespace }}/{{ $labels.schedule }} is down or more than a minute behind
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdarchivelagging
+        - alert: EtcdArchiveGap
+          expr: time() - max by (namespace, schedule) (etcd_operator_archive_last_gap_timestamp_seconds) < 3600
+          labels:
+            severity: warning
+          annotations:
+            summary: The archive of {{ $labels.namespace }}/{{ $labels.schedule }} has a new gap that cannot be restored
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdarchivegap
         - alert: EtcdCertificateExpiring
           expr: min by (namespace, cluster, secret) (etcd_operator_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
           for: 1h

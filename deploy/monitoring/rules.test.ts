@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { createMetrics } from '../../runtime/controllers/manager/metrics.ts';
+import { registerArchiveMetrics } from '../../runtime/controllers/snapshots/archive-metrics.ts';
 import { createBackupMetrics } from '../../runtime/controllers/snapshots/backup-metrics.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { project } from '../../scripts/release/names.ts';
@@ -37,6 +38,7 @@ test('each section of docs/alerts.md links to a runbook', async () => {
 test('the alerts use only operator metrics and labels that exist', async () => {
   const { registry } = createMetrics();
   createBackupMetrics(registry);
+  registerArchiveMetrics(registry, new Map());
   for (const { alert, expr } of rules) {
     for (const [, name = '', filter = ''] of expr.matchAll(/(etcd_operator_\w+)(?:\{([^}]*)\})?/g)) {
       const metric = registry.getSingleMetric(name) as { readonly labelNames?: readonly string[] } | undefined;

@@ -93,6 +93,12 @@ describe('the Backup step', () => {
     );
   });
 
+  test('copies the state of the archive to the EtcdCluster', () => {
+    const archive = { uri: 's3://etcd/a/demo_archive', clusterID: 'cdf8', archivedRevision: '7' };
+    const { desired } = composed({ backup }, { metadata: { name: 'demo' }, status: { archive } });
+    assert.partialDeepStrictEqual(desired?.composite?.resource, { status: { backups: { archive } } });
+  });
+
   test("copies the schedule's condition to the EtcdCluster", () => {
     assert.deepEqual(composed({ backup }, withCondition('False')).conditions, [
       { type: 'BackupHealthy', status: 'False', reason: 'BackupFailed', message: 'no space' },

@@ -62,13 +62,14 @@ const renderSchedule = (
 const withBackupStatus = (request: RunFunctionRequest): Resource => {
   const before = asRecord(request.desired?.composite?.resource);
   const status = asRecord(asRecord(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;
-  const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof } = status;
+  const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof, archive } = status;
   const backups = Object.entries({
     lastSnapshot,
     lastSuccessfulTime,
     lastProofTime: lastProof?.time,
     lastProofResult: lastProof?.result,
     lastProvenTime,
+    archive,
   }).filter(([, value]) => value !== undefined);
   return {
     resource: {

@@ -68,6 +68,14 @@ describe('a watch event enqueues', () => {
     assert.deepEqual(requestsFor('namespaces', undefined, fakeObject('other'), caches), {});
   });
 
+  it('for an archiver Pod: its schedule, and for a schedule: a cluster that has lost quorum', () => {
+    const pod = fakeObject('p', { labels: { [LABELS.archiver]: 'nightly' } });
+    assert.deepEqual(requestsFor('archivers', pod, undefined, caches), { schedules: ['ns/nightly'] });
+    const clusters = (name: string) =>
+      requestsFor('schedules', undefined, fakeObject('nightly', withClusterRef(name)), caches).clusters;
+    assert.deepEqual([clusters('lost'), clusters('demo')], [['ns/lost'], undefined]);
+  });
+
   it('for a deleted EtcdMember: its cluster', () => {
     const member = fakeObject('demo-0', { spec: { clusterName: 'demo' } });
     assert.deepEqual(requestsFor('members', member, undefined, caches), {

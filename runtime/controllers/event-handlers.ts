@@ -5,6 +5,7 @@
 import type { Namespace, Node, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import { isFinished } from '../core/defragmentation/waiting.ts';
@@ -105,15 +106,21 @@ const hasEtcdQuorum = (object: Stored<KubeObject>, { quorums }: HandlerCaches): 
   return quorums.get(namespace, name) !== undefined;
 };
 
+/** Such a cluster lists its snapshots and its archive as recovery options. */
+const hasLostQuorum = (
+  { metadata, spec }: Stored<EtcdSnapshot | EtcdSnapshotSchedule>,
+  { quorums }: HandlerCaches,
+): boolean => quorums.get(metadata.namespace ?? '', spec.clusterRef.name)?.status?.phase === 'QuorumLost';
+
 /**
  * Whether the cluster's reconcile depends on this snapshot: a restore may be waiting for it to complete, or a
  * defragmentation for it to finish, and a cluster that has lost quorum lists its snapshots as recovery options.
  */
-const isAwaited = (snapshot: Stored<EtcdSnapshot>, { quorums, restores, defrags }: HandlerCaches): boolean => {
+const isAwaited = (snapshot: Stored<EtcdSnapshot>, caches: HandlerCaches): boolean => {
   const cluster = clusterKeyFromRef(snapshot);
-  const { namespace, name } = parseClusterKey(cluster);
+  const { restores, defrags } = caches;
   const isWaitedFor = restores.byIndex(cluster).length > 0 || defrags.byIndex(cluster).some(isUnfinished);
-  return isWaitedFor || quorums.get(namespace, name)?.status?.phase === 'QuorumLost';
+  return isWaitedFor || hasLostQuorum(snapshot, caches);
 };
 
 const clustersOnNode: MapFunc<Node> = ({ metadata }, { pods }) =>
@@ -174,8 +181,9 @@ const EVENT_HANDLERS: { readonly [K in Kind]: EventHandler<ObjectOf<K>> } = {
     snapshots: ownKey,
     schedules: keyFromLabel(SCHEDULE_LABEL),
   },
-  schedules: { claims: clusterKeyFromRef, schedules: ownKey },
+  schedules: { claims: clusterKeyFromRef, clusters: when(hasLostQuorum, clusterKeyFromRef), schedules: ownKey },
   jobs: { snapshots: keyFromLabel(SNAPSHOT_LABEL) },
+  archivers: { schedules: keyFromLabel(LABELS.archiver) },
   users: { users: clusterOfUser },
   namespaces: { users: clustersUsedFrom },
 };

@@ -103,6 +103,7 @@ export const startWatches = (options: {
     snapshots: watch(snapshotKind, clusterKeyFromRef),
     schedules: watch(scheduleKind, clusterKeyFromRef),
     jobs: watch(resources.jobs, keyFromLabel(SNAPSHOT_OF_LABEL), SNAPSHOT_LABEL),
+    archivers: watch<Pod>(resources.pods, ({ metadata }) => metadata.namespace, LABELS.archiver),
     users: watch(userKind, clusterOfUser),
     namespaces: watch<Namespace>(resources.namespaces, () => undefined, undefined, trimNamespace),
   };

@@ -176,6 +176,19 @@ spec:
                     revision: {type: string, description: 'Revision of the restored data, in decimal.'}
                     keys: {type: string, description: "Number of keys at the manifest's revision, in decimal."}
                     hash: {type: integer, format: int64, description: etcd's hash of the keyspace at that revision.}
+                    archive:
+                      type: object
+                      description: The test of the cluster's continuous backup. It does not affect the snapshot's own result.
+                      required: [result, message]
+                      properties:
+                        result: {type: string, enum: [Equal, Different, Damaged, NotCompared], description: "Equal or Different: whether a restore from the archive gives the snapshot's keys. Damaged: an object is damaged or missing. NotCompared: for example, the snapshot's revision is in no restorable window."}
+                        message: {type: string, description: Human-readable details.}
+                        revision: {type: string, pattern: '^[0-9]+$', description: 'Revision up to which the log was read, in decimal.'}
+                        damaged:
+                          type: array
+                          maxItems: 16
+                          description: Objects of the archive that failed verification.
+                          items: {type: string, description: File name of the object.}
                     space:
                       type: object
                       description: Space usage by key prefix. Unset if it could not be measured.

@@ -72,7 +72,7 @@ spec:
                   minLength: 1
                   maxLength: 64
                   description: Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
-                suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
+                suspend: {type: boolean, description: Suspends the schedule and stops its archiver. Stored snapshots are kept.}
                 startingDeadlineSeconds:
                   type: integer
                   format: int64
@@ -221,8 +221,19 @@ spec:
                     archivedUntil: {type: string, format: date-time, description: 'Every write that was acknowledged before this time has been stored, except those in gaps.'}
                     lagSeconds: {type: integer, format: int64, description: 'Age of archivedUntil when it was observed, rounded down. Unset if the archiver does not respond.'}
                     windows: {type: array, maxItems: 16, description: 'The newest restorable windows, oldest first. Anything between two windows is a gap.', items: {type: object, description: A range in which every revision can be restored., required: [fromRevision, toRevision, from, to], properties: {fromRevision: {type: string, description: 'First revision, in decimal.'}, toRevision: {type: string, description: 'Last revision, in decimal.'}, from: {type: string, format: date-time, description: Earliest time.}, to: {type: string, format: date-time, description: Latest time.}}}}
+                    needsBase: {type: boolean, description: 'Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.'}
+                    lastGapTime: {type: string, format: date-time, description: When the last gap was detected.}
                     sizeBytes: {type: integer, format: int64, description: Size of this cluster ID's base snapshots and log.}
                     testedRevision: {type: string, description: 'Revision up to which restore tests have read the log, in decimal.'}
+                    lastTestTime: {type: string, format: date-time, description: When the last restore test that included the archive finished.}
+                    failure:
+                      type: object
+                      description: The last failed verification. It is removed when the archive passes a restore test.
+                      required: [reason, message]
+                      properties:
+                        reason: {type: string, enum: [ArchiveDamaged, ArchiveDiffers], description: Reason in BackupHealthy.}
+                        message: {type: string, description: Human-readable details.}
+                        snapshot: {type: string, description: The EtcdSnapshot whose restore test found it. Unset if the archiver did.}
                     damaged: {type: array, maxItems: 16, description: Objects of the archive that failed verification. The windows do not rely on them., items: {type: string, description: File name of the object.}}
                 stored:
                   type: object

@@ -59,6 +59,8 @@ const historySeries = (
   };
 };
 
+const ofSchedule = (metric: string): string => `etcd_operator_${metric}{namespace="shop",schedule="orders"}`;
+
 const cases: readonly Case[] = [
   {
     alert: 'EtcdQuorumLost',
@@ -111,6 +113,26 @@ const cases: readonly Case[] = [
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupPending"}': '_x10 0x10 stale',
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupHealthy"}': '_x21 1x10',
     },
+  },
+  ...[
+    { [ofSchedule('archiver_up')]: '1x30', [ofSchedule('archive_lag_seconds')]: '1x9 70+60x20' },
+    { [ofSchedule('archiver_up')]: '1x9 0x20', [ofSchedule('archive_lag_seconds')]: '1x9 stale' },
+  ].map((problem) => ({
+    alert: 'EtcdArchiveLagging',
+    problem,
+    firesAfter: 5,
+    labels: { namespace: 'shop', schedule: 'orders' },
+    summary: 'The archiver of shop/orders is down or more than a minute behind',
+    // A restart, with the longest flush interval.
+    harmless: { [ofSchedule('archiver_up')]: '1x9 0 1x120', [ofSchedule('archive_lag_seconds')]: '32x9 stale 32x120' },
+  })),
+  {
+    alert: 'EtcdArchiveGap',
+    problem: { [ofSchedule('archive_last_gap_timestamp_seconds')]: '_x10 600x20' },
+    firesAfter: 0,
+    labels: { namespace: 'shop', schedule: 'orders' },
+    summary: 'The archive of shop/orders has a new gap that cannot be restored',
+    harmless: { [ofSchedule('archive_last_gap_timestamp_seconds')]: '-3600x30' },
   },
   {
     alert: 'EtcdCertificateExpiring',

@@ -83,6 +83,8 @@ export const createBackupHarness = (start: string) => {
 
   const byLabel = ({ metadata }: Stored<KubeObject>) => metadata.labels?.[LABELS.cluster];
   const byClusterRef = ({ spec }: Stored<EtcdSnapshot> | Stored<EtcdSnapshotSchedule>) => spec.clusterRef.name;
+  const podsWith = (label: string) =>
+    list(resources.pods).filter(({ metadata }) => metadata.labels?.[label] !== undefined);
   const ctx: ScheduleContext & LastSnapshotContext = {
     kube,
     secrets: { get: () => ({ is: 'absent' }), keep: () => undefined },
@@ -95,7 +97,9 @@ export const createBackupHarness = (start: string) => {
       claims: cache(resources.etcdclusters, ({ metadata }) => metadata.name),
       quorums: cache(resources.etcdquorums as never, byLabel) as ScheduleContext['caches']['quorums'],
       members: cache(resources.etcdmembers as never, byLabel) as ScheduleContext['caches']['members'],
-      pods: cache(resources.pods, byLabel),
+      pods: { ...cache(resources.pods, byLabel), list: () => podsWith(LABELS.member) },
+      archivers: { ...cache(resources.pods, byLabel), byIndex: () => podsWith(LABELS.archiver) },
+      nodes: cache(resources.nodes, byLabel),
       jobs: cache(resources.jobs, ({ metadata }) => metadata.labels?.[SNAPSHOT_OF_LABEL]),
       snapshots: cache(snapshotKind, byClusterRef),
       schedules: cache(scheduleKind, byClusterRef),
@@ -103,6 +107,8 @@ export const createBackupHarness = (start: string) => {
     agentImage: 'agent:1',
     installation: DEFAULT_INSTALLATION,
     askProgress: async () => undefined,
+    askArchiver: async () => undefined,
+    archives: new Map(),
     timesOf: computeScheduleTimes,
   };
 

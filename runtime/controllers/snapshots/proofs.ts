@@ -2,10 +2,13 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
+import { archiveDirectory, isSameArchive } from '../../core/snapshots/archive-settings.ts';
 import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
 import {
   blockedProofStatus,
@@ -15,8 +18,10 @@ import {
   planProof,
 } from '../../core/snapshots/proof-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
+import type { ArchiveProofRequest } from '../../core/store/archive.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import { artifactUID } from '../../core/store/manifest.ts';
+import { storeOf } from '../../core/store/stores.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
 import { containerStatus, type OwnContainers } from '../observe/helper-pods.ts';
@@ -135,6 +140,25 @@ const retentionOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>
   return others.some(({ status }) => status?.phase === 'Started') ? 'may run' : 'rests';
 };
 
+/** A test includes the archive that has the snapshot's history and that the snapshot's keys can decrypt. */
+const archiveToTest = (
+  { caches }: SnapshotContext,
+  snapshot: Stored<EtcdSnapshot>,
+): ArchiveProofRequest | undefined => {
+  const { metadata, spec, status } = snapshot;
+  const { location, uri } = archiveDirectory(snapshot) ?? {};
+  const archive = caches.schedules
+    .byIndex(clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name }))
+    .filter(
+      (one) => isSameArchive(one, snapshot) && equalJson(one.spec.destination.encryption, spec.destination.encryption),
+    )
+    .flatMap((one) => one.status?.archive ?? [])
+    .find((one) => one.uri === uri && one.clusterID === status?.clusterID && one.windows !== undefined);
+  if (location === undefined || archive === undefined) return undefined;
+  const { testedRevision, damaged } = archive;
+  return { directory: storeOf(location).key ?? '', ...omitUndefined({ testedRevision, damaged }) };
+};
+
 const observeProof = async (
   ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
@@ -217,6 +241,7 @@ export const reconcileProof = async (
     request: step.request,
     source: stored.location,
     sha256: stored.sha256,
+    archive: archiveToTest(ctx, snapshot),
     sizeBytes: BigInt(sizeBytes),
     etcdVersion: stored.etcdVersion,
     storageClasses: (await ctx.kube.list(resources.storageclasses, { signal })).items,

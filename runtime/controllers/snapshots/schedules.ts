@@ -11,17 +11,19 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
+import { describeNewGaps } from '../../core/snapshots/archive-status.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { originalOf } from '../origin.ts';
 import { patchStatus } from '../status-patch.ts';
+import { type ArchiveContext, type ReconciledArchive, reconcileArchive } from './archives.ts';
 import { proofRequest } from './proofs.ts';
-import { type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
+import { snapshotKind } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 
-export type ScheduleContext = SnapshotContext & {
+export type ScheduleContext = ArchiveContext & {
   /** Computes the run times of a cron schedule around `now`. */
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: Instant) => Times;
 };
@@ -90,21 +92,25 @@ const updateScheduleStatus = async (
 ): Promise<void> => {
   const { name, uid, namespace = '', ownerReferences = [] } = schedule.metadata;
   await patchStatus(ctx.kube, scheduleKind, ctx.caches.schedules, schedule, status, signal);
+  const about = { kind: 'EtcdSnapshotSchedule', name, namespace, uid };
+  const gaps = describeNewGaps(schedule.status?.archive, status.archive);
+  if (gaps.length > 0) {
+    const message = gaps.toReversed().join('; ');
+    ctx.recordEvent(about, { type: 'Warning', reason: 'ArchiveGap', message, action: 'Archive', essential: true });
+  }
   for (const now of status.conditions ?? []) {
     const before = schedule.status?.conditions?.find(({ type }) => type === now.type);
     // Ready mirrors one of the other conditions, which has its own Event.
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
+    if (now.reason === 'ArchiveGap' && gaps.length > 0) continue;
     // For a new EtcdCluster, Crossplane may create the schedule shortly before the EtcdQuorum.
     if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
-    ctx.recordEvent(
-      { kind: 'EtcdSnapshotSchedule', name, namespace, uid },
-      {
-        type: now.type === 'BackupHealthy' && now.status === 'False' ? 'Warning' : 'Normal',
-        reason: now.reason as Reason,
-        message: now.message ?? '',
-        action: 'Schedule',
-      },
-    );
+    ctx.recordEvent(about, {
+      type: now.type === 'BackupHealthy' && now.status === 'False' ? 'Warning' : 'Normal',
+      reason: now.reason as Reason,
+      message: now.message ?? '',
+      action: 'Schedule',
+    });
   }
 };
 
@@ -127,16 +133,14 @@ const withStored = (
   };
 };
 
-/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
-export const reconcileSchedule = async (
+const reconcileSnapshots = async (
   ctx: ScheduleContext,
-  namespace: string,
-  name: string,
+  schedule: Stored<EtcdSnapshotSchedule>,
+  archive: ReconciledArchive,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const schedule = ctx.caches.schedules.get(namespace, name);
-  if (schedule === undefined) return undefined;
-  const observed = observeSchedule(ctx, schedule);
+  const { namespace = '', name } = schedule.metadata;
+  const observed = { ...observeSchedule(ctx, schedule), archive };
   let { step, status } = planSchedule(observed);
   try {
     if (step.do === 'Begin') {
@@ -176,9 +180,29 @@ export const reconcileSchedule = async (
     }
     if (status !== undefined)
       await updateScheduleStatus(ctx, schedule, withStored(status, snapshotsOf(ctx, schedule)), signal);
+    archive.onRecorded?.();
   } catch (error) {
     if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;
   }
   return step.do === 'Wait' ? step.recheckMs : 0;
+};
+
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
+export const reconcileSchedule = async (
+  ctx: ScheduleContext,
+  namespace: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<number | undefined> => {
+  const schedule = ctx.caches.schedules.get(namespace, name);
+  if (schedule === undefined) {
+    ctx.archives.delete(clusterKey({ namespace, name }));
+    return undefined;
+  }
+  const archive = await reconcileArchive(ctx, schedule, signal);
+  const delays = [archive.requeueAfterMs, await reconcileSnapshots(ctx, schedule, archive, signal)].filter(
+    (delay) => delay !== undefined,
+  );
+  return delays.length === 0 ? undefined : Math.min(...delays);
 };

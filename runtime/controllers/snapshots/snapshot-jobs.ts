@@ -31,6 +31,8 @@ export type SnapshotContext = Pick<
   readonly caches: Pick<ControllerContext['caches'], 'quorums' | 'pods' | 'members'> & {
     readonly snapshots: Cache<EtcdSnapshot>;
     readonly jobs: Cache<Job>;
+    /** Indexed by namespace, because several clusters can share a store's volume. */
+    readonly archivers: Cache<Pod>;
     readonly schedules: Cache<EtcdSnapshotSchedule>;
   };
   readonly agentImage: string | undefined;
@@ -41,7 +43,7 @@ export type SnapshotContext = Pick<
 export const snapshotKind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
 
 /** Compares UIDs, because labels and names can be copied. */
-const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: string | undefined): boolean =>
+export const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: string | undefined): boolean =>
   uid !== undefined &&
   metadata.ownerReferences?.some((owner) => owner.controller === true && owner.kind === kind && owner.uid === uid) ===
     true;
@@ -83,7 +85,7 @@ const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined =>
 /** Waiting reasons that are part of a normal Pod startup. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
-const describeWaiting = async (
+export const describeWaiting = async (
   ctx: SnapshotContext,
   pod: Stored<Pod>,
   own: OwnContainers,

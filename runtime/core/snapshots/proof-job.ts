@@ -8,7 +8,7 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Container, Volume } from 'kubernetes-types/core/v1.js';
 import type { StorageClass } from 'kubernetes-types/storage/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
-import { helperResources, proofEtcdResources } from '../../../api/helper-resources.ts';
+import { foldResources, helperResources, proofEtcdResources } from '../../../api/helper-resources.ts';
 import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
@@ -91,6 +91,7 @@ export type ProofJobOptions = {
   readonly source: StoreLocation;
   readonly sha256: string;
   readonly sizeBytes: bigint;
+  readonly archive?: ArchiveProofRequest | undefined;
   /** The etcd version that took the snapshot, which is also used to open it. */
   readonly etcdVersion: string;
   /** The spec of one of the cluster's members, whose settings the Pod inherits. Undefined if no member is left. */
@@ -158,6 +159,7 @@ export const proofJob = (options: ProofJobOptions): Job => {
     source: options.source,
     snapshotUID: options.storedUID ?? options.uid,
     sha256: options.sha256,
+    ...omitUndefined({ archive: options.archive }),
   };
   const work = { name: VOLUME, mountPath: MOUNT };
   const agent = (name: string, step: string): Container => ({
@@ -196,6 +198,7 @@ export const proofJob = (options: ProofJobOptions): Job => {
       initContainers: [
         {
           ...fetch,
+          ...(options.archive === undefined ? {} : { resources: foldResources(options.member, 'fetch') }),
           env: [{ name: PROOF_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
           volumeMounts: [work, ...store.mounts],
         },

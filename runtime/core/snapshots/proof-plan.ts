@@ -12,6 +12,7 @@ import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { ArchiveProofReport } from '../store/archive.ts';
+import { readArchiveProof } from './archive-reports.ts';
 import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
@@ -135,6 +136,7 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
     startTime: new Date(job.createdAt).toISOString(),
     time: new Date(observed.now).toISOString(),
   };
+  const archive = report.done ? readArchiveProof(report.archive) : undefined;
   const proof: Proof = report.done
     ? {
         ...base,
@@ -143,7 +145,7 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
         message: `restored with etcd ${report.etcdVersion} and matches its manifest: ${report.compared.join(', ')}${report.remark === undefined ? '' : `; ${report.remark}`}`,
         etcdVersion: report.etcdVersion,
         revision: report.revision,
-        ...omitUndefined({ keys: report.keys, hash: report.hash, space: report.space }),
+        ...omitUndefined({ keys: report.keys, hash: report.hash, space: report.space, archive }),
         compared: [...report.compared],
       }
     : { ...base, ...verdictFor(report.reason), message: report.message.slice(0, 1_000) };

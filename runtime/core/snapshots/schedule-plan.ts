@@ -4,6 +4,7 @@
  */
 
 import { parseAgeMs } from '../../../api/age.ts';
+import type { ArchiveStatus } from '../../../api/archive.ts';
 import type { ConditionType } from '../../../api/conditions.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -32,6 +33,12 @@ export type ScheduledSnapshot = {
   readonly status: EtcdSnapshotStatus;
 };
 
+export type ObservedArchive = {
+  readonly status: ArchiveStatus | undefined;
+  /** Whatever keeps BackupHealthy from being True, most severe first. */
+  readonly conditions: readonly ConditionValue[];
+};
+
 export type ScheduleObserved = {
   readonly now: Instant;
   readonly name: string;
@@ -56,6 +63,7 @@ export type ScheduleObserved = {
   readonly removed: readonly string[];
   /** The API server's reason for rejecting the EtcdSnapshot that is due. */
   readonly rejection?: string;
+  readonly archive?: ObservedArchive;
 };
 
 export type ScheduleStep =
@@ -171,6 +179,7 @@ const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   // Keep requesting tests until one passes, because a blocked test shows nothing, and after a failed one the user needs
   // a known-good snapshot.
   if (last !== undefined && last.result !== 'Passed') return true;
+  if (observed.archive?.status?.failure !== undefined) return true;
   // The last snapshot that was due for a test has failed, so test this one instead.
   if (requested[0]?.status.phase === 'Failed') return true;
   if (every === 1) return true;
@@ -237,7 +246,7 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
       `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
     );
   }
-  return problems;
+  return [...problems, ...(observed.archive?.conditions.filter((one) => one.status === 'False') ?? [])];
 };
 
 const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
@@ -263,6 +272,8 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
     const message = `spec.suspend is true; the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
     return { status: 'Unknown', reason: 'ScheduleSuspended', message };
   }
+  const [unconfirmed] = observed.archive?.conditions ?? [];
+  if (unconfirmed !== undefined) return unconfirmed;
   const proof = lastProofOf(observed);
   const proven = proof === undefined ? '' : `; ${proof.snapshot} passed a restore test at ${proof.time}`;
   return {
@@ -320,14 +331,14 @@ const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, nam
     BackupHealthy: health,
     Ready: readyCondition(activity, health),
   };
-  const { snapshotsSinceProof: _, ...before } = observed.status;
+  const { snapshotsSinceProof: _, archive: __, ...before } = observed.status;
   const proof = lastProofOf(observed);
   const next: EtcdSnapshotScheduleStatus = {
     ...before,
     ...(begun === undefined ? {} : { lastScheduleTime: time(begun) }),
     ...omitUndefined({ lastSnapshot: name }),
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
-    ...omitUndefined({ lastProof: proof }),
+    ...omitUndefined({ lastProof: proof, archive: observed.archive?.status }),
     ...(proof?.result === 'Passed' ? { lastProvenTime: proof.time } : {}),
     ...countSinceProof(observed, proof, begun !== undefined),
     observedGeneration: observed.generation,

@@ -12,6 +12,7 @@ import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob } from './agent-job.ts';
+import { mountMemberSecrets } from './member-access.ts';
 import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
 
 /** Label on an EtcdSnapshot with the name of the EtcdSnapshotSchedule that created it. */
@@ -80,7 +81,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
     destination: options.destination,
     ...omitUndefined({ schedule: options.schedule }),
   };
-  const { caSecret, clientSecret, rootSecret } = options.access;
+  const { rootSecret, ...certificates } = options.access;
   const env: EnvVar[] = [
     { name: SNAPSHOT_REQUEST_ENV, value: JSON.stringify(request) },
     ...store.env,
@@ -88,27 +89,9 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
       ? []
       : [{ name: ROOT_PASSWORD_VARIABLE, valueFrom: { secretKeyRef: { name: rootSecret, key: 'password' } } }]),
   ];
-  const memberTls = [
-    ...(caSecret === undefined ? [] : [{ directory: 'server', secretName: caSecret, keys: ['ca.crt'] }]),
-    ...(clientSecret === undefined
-      ? []
-      : [{ directory: 'client', secretName: clientSecret, keys: ['tls.crt', 'tls.key'] }]),
-  ];
-  const mounts: VolumeMount[] = [
-    ...memberTls.map(({ directory }) => ({
-      name: `members-${directory}`,
-      mountPath: `${MEMBER_TLS_MOUNT}/${directory}`,
-      readOnly: true,
-    })),
-    ...store.mounts,
-  ];
-  const volumes: Volume[] = [
-    ...memberTls.map(({ directory, secretName, keys }) => ({
-      name: `members-${directory}`,
-      secret: { secretName, items: keys.map((key) => ({ key, path: key })) },
-    })),
-    ...store.volumes,
-  ];
+  const tls = mountMemberSecrets(MEMBER_TLS_MOUNT, certificates);
+  const mounts: VolumeMount[] = [...tls.mounts, ...store.mounts];
+  const volumes: Volume[] = [...tls.volumes, ...store.volumes];
   return agentJob({
     name: snapshotJobName(options.name),
     snapshot: options,
