@@ -1,7 +1,9 @@
 /** Tests the validation of snapshots, schedules and restores against a real API server. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { parse } from 'yaml';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
@@ -148,6 +150,14 @@ describe('EtcdRestore', () => {
     assertRejected(await from({ archive, skipHashCheck: true }), /skipHashCheck applies only to snapshots/);
     for (const target of [{}, { latest: false }, { latest: true, revision: '42' }])
       assertRejected(await from({ archive: target }), /exactly one of time, revision and latest/);
+  });
+
+  it('accepts the point-in-time example, whose time is immutable', async () => {
+    const file = join(import.meta.dirname, '../../examples/restore-point-in-time.yaml');
+    const example = parse(await readFile(file, 'utf8')).spec;
+    assert.equal((await change('EtcdRestore', example, {})).code, 200);
+    const source = { archive: { time: '2026-12-24T09:15:00Z' } };
+    assertRejected(await change('EtcdRestore', example, { source }), /immutable/);
   });
 
   it('requires acceptDataLoss and the ID of the running cluster', async () => {
