@@ -23,6 +23,12 @@ test("the cluster's own archive is that of spec.backup, or else of another conti
   );
 });
 
+test('the archive of a suspended schedule is used only if no other is being written', () => {
+  const suspended = schedule('orders', { continuous: {}, suspend: true });
+  assert.deepEqual(findOwnArchive([suspended])?.location, location);
+  assert.deepEqual(findOwnArchive([suspended, schedule('z')])?.location, { ...location, claimName: 'z' });
+});
+
 test('a source without a store defaults to the encryption of the backup and the confirmed cluster ID', () => {
   assert.deepEqual(readSource({ archive: { latest: true } }, 'c1', own), {
     ...location,

@@ -13,12 +13,19 @@ export type OwnArchive = {
   readonly status?: ArchiveStatus;
 };
 
-/** If several of the cluster's schedules are continuous, the one from `spec.backup` wins, and then the first by name. */
+/** Schedules that are not suspended sort first. Among them, the one from `spec.backup` leads, and then the oldest. */
+const archivePrecedence = ({ metadata, spec }: EtcdSnapshotSchedule): string =>
+  [
+    spec.suspend === true ? 1 : 0,
+    metadata.name === spec.clusterRef.name ? 0 : 1,
+    metadata.creationTimestamp,
+    metadata.name,
+  ].join(' ');
+
 export const findOwnArchive = (schedules: readonly EtcdSnapshotSchedule[]): OwnArchive | undefined => {
-  const continuous = schedules
+  const [schedule] = schedules
     .filter(({ spec }) => spec.continuous !== undefined)
-    .toSorted((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1));
-  const schedule = continuous.find(({ metadata, spec }) => metadata.name === spec.clusterRef.name) ?? continuous[0];
+    .toSorted((a, b) => (archivePrecedence(a) < archivePrecedence(b) ? -1 : 1));
   if (schedule === undefined) return undefined;
   const { metadata, spec, status } = schedule;
   const destination = readLocation(spec.destination);
