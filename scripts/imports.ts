@@ -20,6 +20,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'certificates',
     'updates',
     'snapshots',
+    'archive',
     'policies',
     'quorum-loss',
     'restore',

@@ -16,7 +16,7 @@ export type Chunk = {
  * @param buffers how many chunks may be in use at once, including the one being filled
  */
 export async function* rechunk(
-  stream: AsyncIterable<Uint8Array>,
+  stream: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   size: number,
   buffers: number,
 ): AsyncGenerator<Chunk, void, undefined> {

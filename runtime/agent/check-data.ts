@@ -99,7 +99,8 @@ export const checkOpenedData = async (promised: Fetched, options: CheckOptions):
       revision: BigInt(promised.revision),
       keys: promised.promisedKeys,
       hashKv: promised.hashKv,
-      etcdVersion: promised.version,
+      // Versions differ only in how they hash history, and a folded snapshot has none.
+      etcdVersion: promised.folded === true ? status.version : promised.version,
     },
     status,
     client,

@@ -50,7 +50,7 @@ const chunkKey = (key: SnapshotKey, salt: Uint8Array, header: Uint8Array): Uint8
 
 /** @param name the object's file name; decryption succeeds only under this name */
 export async function* encryptStream(
-  database: AsyncIterable<Uint8Array>,
+  database: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   { key, name }: { readonly key: SnapshotKey; readonly name: string },
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const salt = randomBytes(SALT_BYTES);

@@ -1,8 +1,7 @@
-/** `agent fetch`: downloads a stored snapshot to a new member's volume and verifies it before etcd uses it. */
-import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
+/** Downloads a stored snapshot to a new member's volume and verifies it before etcd uses it. */
+import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareMinors } from '../../api/upgrade-path.ts';
-import { RESTORE_REQUEST_ENV } from '../core/restore/seeding.ts';
 import type { StoreLocation } from '../core/store/location.ts';
 import {
   fileNameOf,
@@ -16,7 +15,6 @@ import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { withDigest } from './digest-stream.ts';
 import { decryptStream, KeyMissing, NotSealed, SealBroken } from './encryption.ts';
 import { toSnapshotStream } from './foreign-snapshot.ts';
-import { openStore } from './open-store.ts';
 import { saveDatabase } from './save-snapshot.ts';
 import { KeyUnusable, loadKeysFor, type SnapshotKeys } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
@@ -51,6 +49,8 @@ export type Fetched = {
   /** The key count from the manifest. The count that etcd finds is reported as `keys`. */
   readonly promisedKeys?: string;
   readonly loginOptional?: true;
+  /** Set if the agent built the file from an archive, and computed `hashKv` and `promisedKeys` itself. */
+  readonly folded?: true;
 };
 
 const readManifestIfPresent = async (store: SnapshotStore, key: string): Promise<SnapshotManifest | undefined> => {
@@ -81,6 +81,19 @@ const explainNotFound = async (store: SnapshotStore, key: string): Promise<Store
   );
 };
 
+export const loadSourceKeys = (source: StoreLocation, directory?: string): Promise<SnapshotKeys | undefined> =>
+  loadKeysFor(source, directory).catch((error: unknown) => {
+    throw error instanceof KeyUnusable ? new Unrestorable('SnapshotKeyUnusable', error.message) : error;
+  });
+
+/** Creates the scratch directory, or removes what an earlier attempt has left in it. */
+export const clearWork = async (work: string): Promise<void> => {
+  await mkdir(work, { recursive: true, mode: 0o700 });
+  await rm(join(work, 'restored'), { recursive: true, force: true });
+  await rm(join(work, 'opened'), { recursive: true, force: true });
+  await rm(join(work, 'snapshot.db'), { force: true });
+};
+
 /**
  * Throws {@link Unrestorable} or a {@link StoreError}. The file is renamed to `snapshot.db` only once it is fully
  * verified.
@@ -92,21 +105,14 @@ export const fetchSnapshot = async (
   /** Defaults to the mounted keys, if the source references any. */
   mounted?: SnapshotKeys,
 ): Promise<Fetched> => {
-  const keys =
-    mounted ??
-    (await loadKeysFor(order.source).catch((error: unknown) => {
-      throw error instanceof KeyUnusable ? new Unrestorable('SnapshotKeyUnusable', error.message) : error;
-    }));
+  const keys = mounted ?? (await loadSourceKeys(order.source));
   const { key = '' } = storeOf(order.source);
   if (key === '') throw new Unrestorable('NotFound', 'the source specifies no object; set its exact key or path');
   const database = keyOfManifest(key);
   if (database !== undefined) {
     throw new Unrestorable('NotFound', `${store.uri(key)} is a manifest; specify the snapshot itself, ${database}`);
   }
-  await mkdir(work, { recursive: true, mode: 0o700 });
-  await rm(join(work, 'restored'), { recursive: true, force: true });
-  await rm(join(work, 'opened'), { recursive: true, force: true });
-  await rm(join(work, 'snapshot.db'), { force: true });
+  await clearWork(work);
   const stored = await store.find(key);
   if (stored === undefined) throw await explainNotFound(store, key);
   const manifest = await readManifestIfPresent(store, key);
@@ -204,19 +210,3 @@ export const explainUnreadable = (error: unknown, source: StoreLocation): unknow
         `user ${process.getuid?.()}, as which this Pod runs, has no permission to read ${locationName(source)}. etcd and etcdctl create files that only their owner can read: change the owner, or run chmod a+r on the file and chmod a+x on its directories`,
       )
     : error;
-
-export const fetchCommand = async (work: string, result: string, volume: string): Promise<Fetched> => {
-  const order = JSON.parse(process.env[RESTORE_REQUEST_ENV] ?? 'null') as FetchRequest | null;
-  if (order === null)
-    throw new Error(`${RESTORE_REQUEST_ENV} is not set: this command runs only in a Pod that seeds a volume`);
-  const store = await openStore(order.source, volume);
-  try {
-    const fetched = await fetchSnapshot(order, store, work);
-    await writeFile(join(work, result), JSON.stringify(fetched));
-    return fetched;
-  } catch (error) {
-    throw explainUnreadable(error, order.source);
-  } finally {
-    store.close();
-  }
-};

@@ -14,10 +14,12 @@ import { AGENT_PORT } from '../core/snapshots/snapshot-job.ts';
 import { STORE_MOUNT } from '../core/store/pvc.ts';
 import { KEYS_MOUNT } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
+import { historyCommand } from './archive/history.ts';
+import { archiveCommand } from './archiver/command.ts';
 import { checkCommand } from './check-data.ts';
 import { copyData, sync } from './copy-data.ts';
 import { decryptFile } from './decrypt-file.ts';
-import { fetchCommand } from './fetch-snapshot.ts';
+import { fetchCommand } from './fetch-command.ts';
 import { placeData, wasPlaced } from './place-data.ts';
 import { compareRestored, fetchToProve, runAndReport } from './prove-snapshot.ts';
 import { saveSnapshot } from './save-snapshot.ts';
@@ -54,7 +56,7 @@ const waitForLeader = async (client: EtcdMemberClient): Promise<EtcdMemberStatus
 };
 
 const program = new Command('agent').description(
-  'Seeds the volumes of new members, and takes, verifies and decrypts snapshots. Runs in Pods that the operator creates.',
+  'Seeds the volumes of new members, takes, verifies and decrypts snapshots, and archives writes. Runs in Pods that the operator creates.',
 );
 
 program
@@ -99,11 +101,12 @@ program
   .description('download the snapshot specified in the environment to the new volume, and verify it')
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .option('--volume <directory>', 'mount path of the volume, if the snapshot is stored on one', STORE_MOUNT)
-  .action(async ({ work, volume }: { work: string; volume: string }) => {
+  .option('--keys <directory>', 'mount path of the encryption keys, if the snapshot is encrypted', KEYS_MOUNT)
+  .action(async ({ work, ...mounts }: { work: string; volume: string; keys: string }) => {
     // The data has already been fetched and used. Fetching it again would fail needlessly if the store is now
     // unreachable.
     if (await wasPlaced(work)) printJson({ fetched: 'before' });
-    else printJson({ fetched: await fetchCommand(work, RESULT, volume) });
+    else printJson({ fetched: await fetchCommand(work, RESULT, mounts) });
   });
 
 program
@@ -165,6 +168,19 @@ program
   .action(async (options: { volume: string; keys: string; port: number }) => {
     process.exitCode = await snapshotCommand(options);
   });
+
+program
+  .command('archive')
+  .description('continuously store the writes of the cluster specified in the environment')
+  .option('--volume <directory>', 'mount path of the volume, if the archive is stored on one', STORE_MOUNT)
+  .option('--keys <directory>', 'mount path of the encryption keys, if the archive is encrypted', KEYS_MOUNT)
+  .option('--port <number>', 'HTTP port for status reports', Number, AGENT_PORT)
+  .action(archiveCommand);
+
+program
+  .command('history')
+  .description('list the archived revisions that match the query in the environment')
+  .action(async () => printJson(await historyCommand()));
 
 program
   .command('decrypt')

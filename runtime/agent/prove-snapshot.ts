@@ -11,19 +11,24 @@ import { createMemberClient } from '../adapters/etcd/member-client.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { PROOF_REQUEST_ENV, type ProofRequest, TOKEN_KEY } from '../core/snapshots/proof-job.ts';
 import type { ProofReport } from '../core/snapshots/proof-plan.ts';
+import type { ArchiveProofReport } from '../core/store/archive.ts';
 import { ManifestUnreadable, manifestKey, parseManifest, type SnapshotManifest } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
+import { ArchiveStore } from './archive/archive-store.ts';
+import { proveArchive } from './archive/prove-archive.ts';
 import { compareData } from './compare-data.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
 import { measureSpace } from './measure-space.ts';
 import { openStore } from './open-store.ts';
+import { loadKeysFor } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
 import { Unrestorable } from './unrestorable.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 const MANIFEST = 'manifest.json';
+const ARCHIVE_REPORT = 'archive.json';
 
 /** A permanent error. Its name becomes the reason in the report. */
 class PermanentError extends Error {
@@ -85,7 +90,21 @@ const readVerifiedManifest = async (
   return manifest;
 };
 
-/** Writes `snapshot.db`, the manifest and a token signing key to `work`. */
+type ArchiveResult = { readonly archive?: ArchiveProofReport };
+
+const testArchive = async (
+  { source, archive: request }: ProofRequest,
+  { clusterID, etcdVersion: version }: SnapshotManifest,
+  store: SnapshotStore,
+  work: string,
+): Promise<ArchiveResult> => {
+  if (request === undefined) return {};
+  const location = storeOf(source).withKey(request.directory);
+  const archive = new ArchiveStore(store, location, clusterID, await loadKeysFor(source));
+  return { archive: await proveArchive(archive, { ...request, work, version }) };
+};
+
+/** Writes `snapshot.db`, the manifest, the result for the archive and a token signing key to `work`. */
 export const fetchProof = async (order: ProofRequest, store: SnapshotStore, work: string): Promise<void> => {
   const { key = '' } = storeOf(order.source);
   const manifest = await readVerifiedManifest(order, store, key);
@@ -104,6 +123,7 @@ export const fetchProof = async (order: ProofRequest, store: SnapshotStore, work
     if (error instanceof Unrestorable) throw new PermanentError(error.reason, error.detail);
     throw error;
   }
+  await writeFile(join(work, ARCHIVE_REPORT), JSON.stringify(await testArchive(order, manifest, store, work)));
   await writeFile(join(work, MANIFEST), JSON.stringify(manifest));
   await writeFile(join(work, TOKEN_KEY), randomBytes(32).toString('hex'), { mode: 0o600 });
 };
@@ -186,7 +206,8 @@ export const compareRestored = async (work: string, url: string): Promise<ProofR
     await waitForLeader(probeClient);
     const client = createMemberClient({ url, token: rootToken(key, Number(await probeClient.authRevision())) });
     try {
-      return await compareWithManifest(manifest, client);
+      const archive = JSON.parse(await readFile(join(work, ARCHIVE_REPORT), 'utf8')) as ArchiveResult;
+      return { ...(await compareWithManifest(manifest, client)), ...archive };
     } finally {
       client.close();
     }

@@ -1,24 +1,18 @@
 /** `agent snapshot`: takes and stores one snapshot, in the Job of an EtcdSnapshot. */
 
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { retentionRules } from '../core/snapshots/schedule-plan.ts';
-import {
-  MEMBER_TLS_MOUNT,
-  ROOT_PASSWORD_VARIABLE,
-  SNAPSHOT_REQUEST_ENV,
-  type SnapshotRequest,
-} from '../core/snapshots/snapshot-job.ts';
+import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../core/snapshots/snapshot-plan.ts';
 import { storeOf } from '../core/store/stores.ts';
-import type { EtcdEndpoint } from '../ports/etcd.ts';
 import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/snapshot-store.ts';
 import { applyRetention, type RetentionRequest } from './apply-retention.ts';
+import { readMemberCredentials } from './member-credentials.ts';
 import { openStore } from './open-store.ts';
 import { loadKeysFor } from './snapshot-keys.ts';
 import { type Progress, takeSnapshot } from './take-snapshot.ts';
@@ -37,25 +31,6 @@ const report = async (value: AgentReport, file: string): Promise<void> => {
   const text = JSON.stringify(value);
   process.stdout.write(`${text}\n`);
   await writeFile(file, text);
-};
-
-/** Reads a mounted file, which is missing if the cluster does not use that certificate or CA. */
-const readMountedFile = async (file: string): Promise<Uint8Array | undefined> =>
-  readFile(join(MEMBER_TLS_MOUNT, file)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
-
-const memberEndpoint = async (): Promise<(url: string) => EtcdEndpoint> => {
-  const [ca, certificate, key] = await Promise.all(
-    ['server/ca.crt', 'client/tls.crt', 'client/tls.key'].map(readMountedFile),
-  );
-  const password = process.env[ROOT_PASSWORD_VARIABLE];
-  return (url) => ({
-    url,
-    ...(ca === undefined ? {} : { tls: { ca, certificate, key } }),
-    ...(password === undefined ? {} : { auth: { username: 'root', password } }),
-  });
 };
 
 /** Never throws, because the new snapshot is already stored and remains valid even if old ones cannot be deleted. */
@@ -119,7 +94,7 @@ export const snapshotCommand = async ({
   const etcd = createEtcdClients();
   const termination = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
   try {
-    const endpoint = await memberEndpoint();
+    const credentials = await readMemberCredentials();
     const keys = await loadKeysFor(order.destination, keysDirectory);
     const store = await openStore(order.destination, volume);
     const { key: prefix } = storeOf(order.destination);
@@ -129,7 +104,7 @@ export const snapshotCommand = async ({
         {
           store,
           etcd,
-          endpoint,
+          endpoint: (url) => ({ url, ...credentials }),
           now: () => new Date(),
           key: keys?.current,
           onProgress: (now) => {

@@ -15,7 +15,13 @@ import {
   parseManifest,
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
-import { type EtcdClients, type EtcdEndpoint, EtcdError, MAX_HASHED_BYTES } from '../ports/etcd.ts';
+import {
+  type EtcdClients,
+  type EtcdEndpoint,
+  EtcdError,
+  type EtcdMemberStatus,
+  MAX_HASHED_BYTES,
+} from '../ports/etcd.ts';
 import { type SnapshotStore, type StoreCall, StoreError } from '../ports/snapshot-store.ts';
 import { withDigest } from './digest-stream.ts';
 import { encryptStream } from './encryption.ts';
@@ -48,20 +54,19 @@ const STATUS_DEADLINE_MS = 3_000;
 const SCAN_DEADLINE_MS = 60_000;
 const IDLE_TIMEOUT_MS = 60_000;
 
-export const takeSnapshot = async (
-  order: SnapshotOrder,
-  tools: {
-    readonly store: SnapshotStore;
-    readonly etcd: EtcdClients;
-    readonly endpoint: (url: string) => EtcdEndpoint;
-    readonly now: () => Date;
-    /** The encryption key; absent if the snapshot is stored unencrypted. */
-    readonly key?: SnapshotKey | undefined;
-    readonly onProgress?: (progress: Progress) => void;
-    readonly signal?: AbortSignal;
-  },
-): Promise<SnapshotResult> => {
-  const { store, etcd, endpoint, signal, key: encryptionKey } = tools;
+type SnapshotTools = {
+  readonly store: SnapshotStore;
+  readonly etcd: EtcdClients;
+  readonly endpoint: (url: string) => EtcdEndpoint;
+  readonly now: () => Date;
+  /** The encryption key; absent if the snapshot is stored unencrypted. */
+  readonly key?: SnapshotKey | undefined;
+  readonly onProgress?: (progress: Progress) => void;
+  readonly signal?: AbortSignal;
+};
+
+export const takeSnapshot = async (order: SnapshotOrder, tools: SnapshotTools): Promise<SnapshotResult> => {
+  const { store, signal } = tools;
   const { snapshot, cluster } = order;
   const key = artifactKey(order.prefix, {
     namespace: cluster.namespace,
@@ -72,8 +77,20 @@ export const takeSnapshot = async (
   const call = signal === undefined ? {} : { signal };
 
   const finished = await findCompletedManifest(store, key, snapshot.uid, call);
-  if (finished !== undefined) return { uri: store.uri(key), key, manifest: finished };
+  return finished === undefined
+    ? storeSnapshot(order, tools, () => key)
+    : { uri: store.uri(key), key, manifest: finished };
+};
 
+/** @param chooseKey gets the status of the source, from before the transfer */
+export const storeSnapshot = async (
+  order: Omit<SnapshotOrder, 'prefix'>,
+  tools: SnapshotTools,
+  chooseKey: (status: EtcdMemberStatus) => string,
+): Promise<SnapshotResult> => {
+  const { store, etcd, endpoint, signal, key: encryptionKey } = tools;
+  const { snapshot, cluster } = order;
+  const call = signal === undefined ? {} : { signal };
   const candidates = await Promise.all(
     order.members.map(
       async ({ member, url }): Promise<Candidate> => ({
@@ -90,6 +107,7 @@ export const takeSnapshot = async (
   const url = order.members.find(({ member }) => member === source.member)?.url ?? '';
   const client = etcd.at(endpoint(url));
   const { status } = source;
+  const key = chooseKey(status);
 
   const ignoreEtcdError = (error: unknown): undefined => {
     if (error instanceof EtcdError && error.reason !== 'Cancelled') return undefined;

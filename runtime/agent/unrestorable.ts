@@ -9,6 +9,8 @@ export type Cause =
   | 'SnapshotKeyMissing'
   | 'SnapshotNotEncrypted'
   | 'SnapshotKeyUnusable'
+  | 'ArchiveDamaged'
+  | 'ArchiveTargetUnavailable'
   | 'VolumeTooSmall'
   | 'NotFound'
   | 'AccessDenied'

@@ -25,6 +25,8 @@ export type SnapshotStore = {
     options: { readonly owner: string /** Determines the part size. */; readonly expectedBytes?: bigint },
     call?: StoreCall,
   ): Promise<void>;
+  /** Stores a small object atomically and with a single request, replacing any other under the key. */
+  putBytes(key: string, bytes: Uint8Array, call?: StoreCall): Promise<void>;
   /**
    * Streams the object with backpressure. Leaving the loop early cancels the transfer. Fails with `NotFound` if there
    * is no such object.
@@ -38,6 +40,8 @@ export type SnapshotStore = {
    * because they may be the user's protection against a compromised credential.
    */
   remove(key: string, call?: StoreCall): Promise<{ readonly keptAsVersion: boolean }>;
+  /** Deletes what interrupted uploads have left in a directory, if they were started before the given time. */
+  removeUnfinished(directory: string, before: number, call?: StoreCall): Promise<void>;
   close(): void;
 };
 

@@ -11,6 +11,7 @@ import { createSecureContext } from 'node:tls';
 import {
   Channel,
   type ChannelCredentials,
+  type ClientDuplexStream,
   type ClientUnaryCall,
   credentials,
   Metadata,
@@ -23,7 +24,7 @@ import { contextOptions } from '../tls-context.ts';
 import type { GrpcFailure } from './errors.ts';
 import { type MessageFields, parseMessageFields } from './message-fields.ts';
 
-export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth';
+export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth' | 'Lease';
 
 const channelOptions = {
   // A dead node sends no TCP reset, so without keepalive pings a call on an open connection would hang until its
@@ -42,9 +43,10 @@ const channelOptions = {
   // How much snapshot data etcd may send ahead of the reader. With the HTTP/2 default of 64 KiB, etcd would stall after
   // every second chunk.
   'grpc-node.flow_control_window': 2 * 1024 * 1024,
-  // Applies after decompression. Snapshot chunks are 32 KiB, and etcd limits values to 1.5 MiB by default.
-  'grpc.max_receive_message_length': 4 * 1024 * 1024,
 };
+
+/** Applies after decompression. Snapshot chunks are 32 KiB, and etcd limits values to 1.5 MiB by default. */
+const MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
 
 /**
  * Size limit for responses about members and alarms. Fifty members with maximum-length names need a fifth of it. Only
@@ -79,13 +81,14 @@ const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCrede
 
 /** One HTTP/2 connection to one member. */
 export class EtcdChannel extends Etcd3 {
-  constructor({ url, tls }: EtcdEndpoint) {
+  constructor({ url, tls }: EtcdEndpoint, maxMessageBytes = MAX_MESSAGE_BYTES) {
     let channel: Channel | undefined;
     super({
       hosts: url,
       faultHandling: noRetries,
       grpcOptions: {
         ...channelOptions,
+        'grpc.max_receive_message_length': maxMessageBytes,
         ...(tls?.serverName === undefined
           ? {}
           : { 'grpc.ssl_target_name_override': tls.serverName, 'grpc.default_authority': tls.serverName }),
@@ -138,6 +141,16 @@ export class EtcdChannel extends Etcd3 {
           options.onStarted(call);
         }),
     );
+  }
+
+  /** Opens a watch stream with undecoded responses. The member ends it when it has been without a leader for a while. */
+  openWatch(token: string | undefined): Promise<ClientDuplexStream<object, Buffer>> {
+    return this.pool.withConnection('Watch', ({ client }) => {
+      const { path, requestSerialize } = methodDefinition(client, 'Watch');
+      const metadata = metadataWith(token);
+      metadata.set('hasleader', 'true');
+      return client.makeBidiStreamRequest(path, requestSerialize, (bytes: Buffer) => bytes, metadata);
+    });
   }
 
   /** Sends a server-streaming request. */

@@ -44,14 +44,14 @@ const PERMISSION_TYPE = { Read: 0, Write: 1, ReadWrite: 2 };
 
 /** Numbers of the fields that etcd3's proto files lack. */
 const HASH_KV_HASH_REVISION = 4;
-const AUTH_STATUS_REVISION = 3;
+export const AUTH_STATUS_REVISION = 3;
 
 export type MemberClientOptions = {
   /** Idle timeout of the connection; 0 closes it after each call. Defaults to two minutes. */
   readonly idleMs?: number | undefined;
 };
 
-const read = (name: string, call: EtcdCall | undefined, deadlineMs = READ_MS): Operation => ({
+export const read = (name: string, call: EtcdCall | undefined, deadlineMs = READ_MS): Operation => ({
   name,
   writes: false,
   deadlineMs: call?.deadlineMs ?? deadlineMs,
@@ -78,14 +78,26 @@ async function* toChunks(
 }
 
 /** In a range request, a single zero byte means "from the first key" as `key` and "to the last key" as `range_end`. */
-const ZERO = Buffer.alloc(1);
+export const ZERO = Buffer.alloc(1);
 
-/** Creates a client for one member. It connects lazily and disconnects after `idleMs` without a call. */
-export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient => {
-  const { url } = endpoint;
+type OpenSession = Session & { close(): void };
+
+export const openSession = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): OpenSession => {
   const closing = new AbortController();
   const sharedChannel = new SharedChannel(endpoint, options.idleMs ?? 120_000);
-  const session: Session = { url, sharedChannel, login: new Login(endpoint), closed: closing.signal };
+  const close = (): void => {
+    closing.abort();
+    sharedChannel.disconnect();
+  };
+  return { url: endpoint.url, sharedChannel, login: new Login(endpoint), closed: closing.signal, close };
+};
+
+/** Creates a client for one member. It connects lazily and disconnects after `idleMs` without a call. */
+export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient =>
+  createSessionClient(openSession(endpoint, options));
+
+export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
+  const { url } = session;
 
   const send = <TResponse, T>(
     operation: Operation,
@@ -335,9 +347,6 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
         Number(response.deleted),
       ),
 
-    close: () => {
-      closing.abort();
-      sharedChannel.disconnect();
-    },
+    close: session.close,
   };
 };

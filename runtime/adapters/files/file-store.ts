@@ -2,9 +2,10 @@
  * Stores snapshots as files on a mounted volume. A file is renamed to its final name only after fsync, so a crash
  * cannot leave a partial file that looks complete.
  */
+import { randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import {
   type SnapshotStore,
@@ -99,6 +100,25 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     });
   };
 
+  /** Returns the path for a new file, whose directory then exists. */
+  const preparePath = async (key: string): Promise<string> => {
+    const path = resolvePath(key);
+    if ((await statIfExists(root)) === undefined)
+      throw new StoreError('BucketMissing', `store ${key}`, `${root} is not mounted`);
+    await createDirectory(dirname(path));
+    return path;
+  };
+
+  /** The sorted paths of everything below a directory, which need not exist. */
+  const listDirectory = async (directory: string): Promise<readonly string[]> => {
+    try {
+      return (await readdir(resolvePath(directory), { recursive: true })).sort();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw toStoreError(error, `list ${directory}`);
+    }
+  };
+
   /** A rename is durable only once its directory has been synced. */
   const syncDirectory = async (path: string): Promise<void> => {
     const directory = await open(path, 'r');
@@ -167,11 +187,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     find,
     put: (key, body, { owner }, call) =>
       withStoreErrors(`store ${key}`, async () => {
-        const path = resolvePath(key);
-        const directory = dirname(path);
-        if ((await statIfExists(root)) === undefined)
-          throw new StoreError('BucketMissing', `store ${key}`, `${root} is not mounted`);
-        await createDirectory(directory);
+        const path = await preparePath(key);
         const stored = await find(key);
         if (stored !== undefined && stored.owner !== owner) {
           throw new StoreError('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
@@ -182,30 +198,45 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
           await write(`${part}${OWNER}`, one(owner), call?.signal);
           await rename(`${part}${OWNER}`, `${path}${OWNER}`);
           await rename(part, path);
-          await syncDirectory(directory);
+          await syncDirectory(dirname(path));
         } catch (error) {
           await rm(part, { force: true });
           await rm(`${part}${OWNER}`, { force: true });
           throw error;
         }
       }),
+    putBytes: (key, bytes, call) =>
+      withStoreErrors(`store ${key}`, async () => {
+        const path = await preparePath(key);
+        const part = `${path}.${randomUUID()}${PART}`;
+        try {
+          await writeFile(part, bytes, { mode: 0o640, flush: true, signal: call?.signal });
+          await rename(part, path);
+          await syncDirectory(dirname(path));
+        } catch (error) {
+          await rm(part, { force: true });
+          throw error;
+        }
+      }),
+    removeUnfinished: (directory, before) =>
+      withStoreErrors(`clean up ${directory}`, async () => {
+        for (const entry of await listDirectory(directory)) {
+          if (!entry.endsWith(PART) && !entry.endsWith(`${PART}${OWNER}`)) continue;
+          const path = resolvePath(join(directory, entry));
+          if (((await statFile(path))?.mtimeMs ?? before) < before) await rm(path, { force: true });
+        }
+      }),
     read,
     async *list(prefix, call) {
       const directory = prefix.endsWith('/') || prefix === '' ? prefix : dirname(prefix);
-      let entries: string[];
-      try {
-        entries = await readdir(resolvePath(directory), { recursive: true });
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-        throw toStoreError(error, `list ${prefix}`);
-      }
-      for (const entry of entries.sort()) {
+      for (const entry of await listDirectory(directory)) {
         call?.signal?.throwIfAborted();
         if (entry.endsWith(OWNER) || entry.endsWith(PART)) continue;
         const key = join(directory, entry);
         if (!key.startsWith(prefix)) continue;
-        const info = await withStoreErrors(`stat ${key}`, () => stat(resolvePath(key)));
-        if (info.isFile()) {
+        // The file may have been deleted since the directory was read.
+        const info = await withStoreErrors(`stat ${key}`, () => statIfExists(resolvePath(key)));
+        if (info?.isFile() === true) {
           yield { key, sizeBytes: BigInt(info.size), modified: info.mtimeMs } satisfies StoredObject;
         }
       }

@@ -14,7 +14,7 @@ import { type Environment, readProxyEnv } from './proxy.ts';
 import { readObject } from './read-object.ts';
 import { ATTEMPTS, retryStrategy } from './retries.ts';
 import { transportConfig, writeInSlices } from './transport.ts';
-import { storeObject } from './upload.ts';
+import { abortIncompleteUploads, putObject, storeObject } from './upload.ts';
 
 export type S3Destination = {
   readonly endpoint: string;
@@ -141,6 +141,9 @@ export const createS3Store = (
       }
       await storeObject(bucket, key, body, { Metadata: { [OWNER]: owner }, expectedBytes }, call);
     },
+    putBytes: (key, bytes, call) => putObject(bucket, { Key: key }, bytes, call),
+    removeUnfinished: (directory, before, call) =>
+      abortIncompleteUploads(bucket, directory, call, ({ Initiated }) => (Initiated?.getTime() ?? before) < before),
     read: (key, call) => readObject(bucket, key, call),
     async *list(prefix, call) {
       let token: string | undefined;

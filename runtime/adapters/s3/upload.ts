@@ -6,6 +6,7 @@ import {
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
   ListMultipartUploadsCommand,
+  type MultipartUpload,
   PutObjectCommand,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
@@ -33,14 +34,20 @@ export const partBytes = (expected: bigint | undefined): number => {
  * Aborts the incomplete multipart uploads that a killed attempt left for this key, which use space but are invisible in
  * object listings. An attempt that is still running then fails, so a snapshot never has two uploads. Without permission
  * to do this the upload still works, but only bucket lifecycle rules remove such parts.
+ * @param isSelected selects other uploads whose keys start with `key`
  */
-const abortIncompleteUploads = async (bucket: Bucket, key: string, call: StoreCall | undefined): Promise<void> => {
+export const abortIncompleteUploads = async (
+  bucket: Bucket,
+  key: string,
+  call: StoreCall | undefined,
+  isSelected = ({ Key }: MultipartUpload): boolean => Key === key,
+): Promise<void> => {
   const { name, client } = bucket;
   const http = httpOptions(call);
   try {
     const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket: name, Prefix: key }), http);
-    for (const { Key, UploadId } of Uploads) {
-      if (Key === key) await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
+    for (const { Key, UploadId } of Uploads.filter(isSelected)) {
+      await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
     }
   } catch (error) {
     if (httpStatus(error) === undefined) throw toBucketError(bucket, error, `abort incomplete uploads of ${key}`);
@@ -70,6 +77,21 @@ const withChecksum = ({ name, checksum }: Bucket, Body: Uint8Array): { Body: Uin
     ? { Body }
     : { Body, ContentMD5: hash('md5', Body, 'base64') };
 
+export const putObject = async (
+  bucket: Bucket,
+  object: { readonly Key: string; readonly Metadata?: Record<string, string> },
+  bytes: Uint8Array,
+  call: StoreCall | undefined,
+): Promise<void> => {
+  const input = { Bucket: bucket.name, ...object, ...bucket.encryption, ...withChecksum(bucket, bytes) };
+  await runRequest(
+    bucket,
+    `store ${object.Key}`,
+    (http) => bucket.client.send(new PutObjectCommand(input), http),
+    call,
+  );
+};
+
 const startMultipartUpload = async (upload: Upload): Promise<string | undefined> => {
   const { bucket, object, Metadata } = upload;
   const command = new CreateMultipartUploadCommand({ ...object, Metadata, ...bucket.encryption, ...bucket.checksum });
@@ -92,13 +114,7 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize
   for await (const { bytes, last } of rechunk(body, partSize, CONCURRENT_PARTS + 1)) {
     call?.signal?.throwIfAborted();
     if (last && parts.length === 0) {
-      const command = new PutObjectCommand({
-        ...object,
-        Metadata,
-        ...bucket.encryption,
-        ...withChecksum(bucket, bytes),
-      });
-      await send(upload, (http) => bucket.client.send(command, http));
+      await putObject(bucket, { Key: object.Key, Metadata }, bytes, call);
       return;
     }
     upload.id ??= await startMultipartUpload(upload);

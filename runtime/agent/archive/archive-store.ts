@@ -1,0 +1,192 @@
+/** Reads and writes the objects that an archive has for one cluster ID. */
+import { Readable } from 'node:stream';
+import {
+  type ArchiveObject,
+  type Base,
+  isBase,
+  objectPath,
+  parseObjectPath,
+  replaces,
+  type Segment,
+  segmentName,
+} from '../../core/archive/layout.ts';
+import type { Instant } from '../../core/cluster/fact.ts';
+import type { StoreLocation } from '../../core/store/location.ts';
+import { keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
+import { storeOf } from '../../core/store/stores.ts';
+import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
+import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption.ts';
+import type { SnapshotKeys } from '../snapshot-keys.ts';
+import { Unrestorable } from '../unrestorable.ts';
+import type { Block, LogRecord } from './records.ts';
+import { decodeSegment, encodeSegment, forEachRecordBackwards, MAX_SEGMENT_BYTES } from './segment.ts';
+
+/** One object cannot be used, but others may make up for it. */
+export class ObjectUnusable extends Error {
+  override readonly name = 'ObjectUnusable';
+  readonly object: ArchiveObject;
+  /** False if, for example, the archiver has deleted it since it was listed. */
+  readonly isDamaged: boolean;
+
+  constructor(object: ArchiveObject, message: string, isDamaged = true) {
+    super(message);
+    this.object = object;
+    this.isDamaged = isDamaged;
+  }
+}
+
+export type Listing = {
+  readonly objects: readonly ArchiveObject[];
+  /** Base snapshots that lack their database or manifest. */
+  readonly incomplete: readonly Base[];
+};
+
+const MAX_OBJECTS = 1_000_000;
+const MAX_CLUSTER_IDS = 1_000;
+/** If the store refuses deletions, replaced segments pile up. A listing omits those beyond this number. */
+const MAX_REPLACED = 10_000;
+const CONCURRENT_READS = 6;
+
+/** The location's key as a prefix. */
+const rootOf = (location: StoreLocation): string => `${(storeOf(location).key ?? '').replace(/^\/+|\/+$/g, '')}/`;
+
+const collect = async (chunks: AsyncIterable<Uint8Array>): Promise<Buffer> => {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of chunks) {
+    length += chunk.length;
+    if (length > MAX_SEGMENT_BYTES) throw new RangeError(`it is larger than ${MAX_SEGMENT_BYTES} bytes`);
+    parts.push(chunk);
+  }
+  return Buffer.concat(parts);
+};
+
+/** The cluster IDs in an archive, each with the time of its newest object. */
+export const listClusterIDs = async (
+  store: SnapshotStore,
+  location: StoreLocation,
+): Promise<ReadonlyMap<string, Instant>> => {
+  const root = rootOf(location);
+  const newest = new Map<string, Instant>();
+  for await (const { key } of store.list(root)) {
+    const [, id, path = ''] = /^([0-9a-f]{1,16})\/(.*)$/.exec(key.slice(root.length)) ?? [];
+    const object = parseObjectPath(keyOfManifest(path) ?? path, 0);
+    if (id === undefined || object === undefined) continue;
+    newest.set(id, Math.max(newest.get(id) ?? 0, object.time));
+    if (newest.size > MAX_CLUSTER_IDS)
+      throw new Unrestorable('ArchiveDamaged', `${store.uri(root)} has more than ${MAX_CLUSTER_IDS} cluster IDs`);
+  }
+  return newest;
+};
+
+export class ArchiveStore {
+  readonly store: SnapshotStore;
+  /** The directory of the whole archive. */
+  readonly location: StoreLocation;
+  readonly clusterID: string;
+  /** The directory of this cluster ID. */
+  readonly prefix: string;
+  /** The archiver replaces them when their Secret changes. */
+  keys: SnapshotKeys | undefined;
+
+  constructor(store: SnapshotStore, location: StoreLocation, clusterID: string, keys?: SnapshotKeys) {
+    this.store = store;
+    this.location = location;
+    this.clusterID = clusterID;
+    this.prefix = `${rootOf(location)}${clusterID}/`;
+    this.keys = keys;
+  }
+
+  get uri(): string {
+    return this.store.uri(this.prefix.slice(0, -1));
+  }
+
+  key(object: Pick<ArchiveObject, 'kind' | 'name'>): string {
+    return `${this.prefix}${objectPath(object)}`;
+  }
+
+  async list(): Promise<Listing> {
+    const segments: Segment[] = [];
+    const databases = new Map<string, Base>();
+    const manifests = new Map<string, Base>();
+    let pack: Segment | undefined;
+    let replaced = 0;
+    for await (const { key, sizeBytes } of this.store.list(this.prefix)) {
+      const described = keyOfManifest(key);
+      const object = parseObjectPath((described ?? key).slice(this.prefix.length), Number(sizeBytes));
+      if (object === undefined) continue;
+      if (isBase(object)) (described === undefined ? databases : manifests).set(object.name, object);
+      else if (described === undefined) {
+        if (object.kind === 'pack') pack = object;
+        if (pack === undefined || !replaces(pack, object) || ++replaced <= MAX_REPLACED) segments.push(object);
+      }
+      if (segments.length + databases.size + manifests.size > MAX_OBJECTS)
+        throw new Unrestorable('ArchiveDamaged', `${this.uri} has more than ${MAX_OBJECTS} objects`);
+    }
+    const bases = [...new Map([...manifests, ...databases]).values()];
+    const isComplete = ({ name }: Base): boolean => databases.has(name) && manifests.has(name);
+    return { objects: [...bases.filter(isComplete), ...segments], incomplete: bases.filter((one) => !isComplete(one)) };
+  }
+
+  async writeSegment(range: Omit<Segment, 'name' | 'sizeBytes'>, blocks: readonly Block[]): Promise<Segment> {
+    const { kind, after, last, time, starts } = range;
+    const name = segmentName(range);
+    const identity = `${this.clusterID}/${name}`;
+    const plain = encodeSegment(identity, blocks);
+    const key = this.keys?.current;
+    const bytes = key === undefined ? plain : await collect(encryptStream([plain], { key, name: identity }));
+    await this.store.putBytes(this.key({ kind, name }), bytes);
+    return { kind, after, last, time, starts, name, sizeBytes: bytes.length };
+  }
+
+  /** Throws {@link ObjectUnusable}, a {@link StoreError}, or {@link Unrestorable} if the keys do not fit. */
+  async readBlocks(segment: Segment): Promise<readonly Block[]> {
+    const { keys } = this;
+    const identity = `${this.clusterID}/${segment.name}`;
+    try {
+      const stored = this.store.read(this.key(segment));
+      const bytes = await collect(keys === undefined ? stored : decryptStream(stored, { keys, name: identity }));
+      if (bytes.toString('latin1', 0, MAGIC.length) === MAGIC)
+        throw new KeyMissing('it is encrypted: set encryption.keySecretRef to the Secret with its key');
+      return decodeSegment(identity, bytes);
+    } catch (error) {
+      throw this.#explain(segment, error);
+    }
+  }
+
+  /** Reads the segments in the given order, and the records of each from last to first. Throws as `readBlocks` does. */
+  async scan(segments: readonly Segment[], visit: (record: LogRecord) => void): Promise<void> {
+    const downloads: AsyncIterable<[Segment, Block[]]> = Readable.from(segments).map(
+      async (segment: Segment) => [segment, await this.readBlocks(segment)],
+      { concurrency: CONCURRENT_READS },
+    );
+    for await (const [segment, blocks] of downloads) {
+      try {
+        forEachRecordBackwards(segment, blocks, visit);
+      } catch (error) {
+        throw this.#explain(segment, error);
+      }
+    }
+  }
+
+  async remove(object: ArchiveObject): Promise<void> {
+    await this.store.remove(this.key(object));
+    if (isBase(object)) await this.store.remove(manifestKey(this.key(object)));
+  }
+
+  #explain(segment: Segment, error: unknown): unknown {
+    const uri = this.store.uri(this.key(segment));
+    if (error instanceof StoreError && error.reason === 'NotFound')
+      return new ObjectUnusable(segment, `${uri} is missing`, false);
+    if (error instanceof RangeError) return new ObjectUnusable(segment, `${uri} is damaged: ${error.message}`);
+    if (error instanceof SealBroken)
+      return new ObjectUnusable(segment, `${uri} is damaged: it was modified, truncated or renamed`);
+    if (error instanceof KeyMissing) return new Unrestorable('SnapshotKeyMissing', `${uri}: ${error.message}`);
+    if (error instanceof NotSealed) return new Unrestorable('SnapshotNotEncrypted', `${uri}: ${error.message}`);
+    return error;
+  }
+}
+
+/** Whether the error concerns one segment, which is damaged, gone or encrypted differently, rather than the store. */
+export const isUnreadable = (error: unknown): error is ObjectUnusable | Unrestorable =>
+  error instanceof ObjectUnusable || error instanceof Unrestorable;

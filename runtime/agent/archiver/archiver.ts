@@ -1,0 +1,148 @@
+/**
+ * The archiver of one cluster. It has no state outside the store and needs no lock: a revision is the same whoever
+ * stores it, so two archivers only produce overlapping segments.
+ */
+import { isSegment, lastRevision } from '../../core/archive/layout.ts';
+import { findHead, findWindows, formatTime, toArchiveWindow } from '../../core/archive/windows.ts';
+import { type ArchiverReport, type ArchiverRequest, MAX_REPORTED } from '../../core/store/archive.ts';
+import { type Clock, sleep } from '../../ports/clock.ts';
+import type { SnapshotStore } from '../../ports/snapshot-store.ts';
+import { ArchiveStore, isUnreadable } from '../archive/archive-store.ts';
+import type { SnapshotKeys } from '../snapshot-keys.ts';
+import { createBaseTask } from './bases.ts';
+import { Catalog } from './catalog.ts';
+import { type ArchiverContext, attempt, type Log, Problems, repeat } from './context.ts';
+import { Follower } from './follower.ts';
+import { LogWriter } from './log-writer.ts';
+import { createMaintenanceTask } from './maintenance.ts';
+import { type MemberAccess, Members } from './members.ts';
+
+export type ArchiverTools = MemberAccess & {
+  readonly store: SnapshotStore;
+  readonly readKeys: () => Promise<SnapshotKeys | undefined>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+};
+
+export type Archiver = {
+  report(): ArchiverReport;
+  /** Resolves after the signal was aborted and the buffered log has been stored, or the store has refused it. */
+  readonly stopped: Promise<void>;
+};
+
+const UPLOAD_RETRY_MS = { min: 250, max: 5_000 };
+const BASE_CHECK_MS = [2_000, 300_000] as const;
+const MAINTENANCE_INTERVAL_MS = 600_000;
+
+/** The events of the last stored revision, unless they cannot be read. */
+const readHeadEvents = async ({ archive, all }: Catalog): Promise<Buffer | undefined> => {
+  const head = findHead(all);
+  const segments = all.filter(isSegment).filter(({ after, last }) => last === head && after < last);
+  let events: Buffer | undefined;
+  try {
+    await archive.scan(segments.slice(-1), (record) => {
+      if (record.type === 'revision') events ??= record.events;
+    });
+  } catch (error) {
+    if (!isUnreadable(error)) throw error;
+  }
+  return events;
+};
+
+const pauseAfterStoreError = ({ clock, problems, signal }: ArchiverContext): Promise<void> =>
+  sleep(clock, problems.backoffMs('upload', UPLOAD_RETRY_MS.min, UPLOAD_RETRY_MS.max), signal);
+
+/** Uploads at once after a quiet period, and otherwise once per flush interval. */
+const uploadContinuously = async (ctx: ArchiverContext, writer: LogWriter): Promise<void> => {
+  const { clock, request, signal } = ctx;
+  const upload = (): Promise<boolean> => attempt(ctx, 'upload', () => writer.upload());
+  signal.addEventListener('abort', () => writer.onPending());
+  let dueAt = 0;
+  while (!signal.aborted) {
+    const remainingMs = writer.hasBacklog ? 0 : dueAt - clock.elapsed();
+    if (writer.hasPending && remainingMs <= 0) {
+      dueAt = clock.elapsed() + request.flushIntervalMs;
+      if (await upload()) continue;
+      dueAt = 0;
+      await pauseAfterStoreError(ctx);
+    } else {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      writer.onPending = resolve;
+      const cancel = writer.hasPending ? clock.after(remainingMs, resolve) : undefined;
+      await promise;
+      cancel?.();
+    }
+  }
+  while ((await upload()) && writer.hasPending);
+};
+
+const describeArchive = (
+  { catalog, clock }: ArchiverContext,
+  { archivedUntil }: LogWriter,
+): NonNullable<ArchiverReport['archive']> => {
+  const { all } = catalog;
+  const { usable, damaged } = catalog.partition();
+  const head = findHead(all);
+  // A new base snapshot is briefly ahead of the log, which is not a gap.
+  const windows = findWindows(usable.filter((one) => lastRevision(one) <= (head ?? 0)));
+  return {
+    ...(head === undefined ? {} : { archivedRevision: String(head) }),
+    ...(archivedUntil === undefined
+      ? {}
+      : { archivedUntil: formatTime(archivedUntil), lagMs: Math.max(0, clock.now() - archivedUntil) }),
+    windows: windows.slice(-MAX_REPORTED).map(toArchiveWindow),
+    needsBase: head === undefined || windows.at(-1)?.to.revision !== head,
+    sizeBytes: all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    damaged: damaged
+      .map(({ name }) => name)
+      .toSorted()
+      .slice(-MAX_REPORTED),
+  };
+};
+
+export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): Archiver => {
+  const { clock, log, signal } = tools;
+  const { clusterID } = request.cluster;
+  const archive = new ArchiveStore(tools.store, request.location, clusterID);
+  const catalog = new Catalog(archive, request.damaged);
+  const members = new Members(request, tools);
+  const ctx: ArchiverContext = { request, catalog, members, problems: new Problems(clock, log), clock, log, signal };
+  let writer: LogWriter | undefined;
+
+  const run = async (): Promise<void> => {
+    let headEvents: Buffer | undefined;
+    const open = async (): Promise<void> => {
+      archive.keys = await tools.readKeys();
+      await catalog.refresh();
+      headEvents = await readHeadEvents(catalog);
+    };
+    while (!signal.aborted && !(await attempt(ctx, 'upload', open))) await pauseAfterStoreError(ctx);
+    if (signal.aborted) return;
+    await members.reloadCredentials();
+    writer = new LogWriter(catalog, clock, findHead(catalog.all) ?? 0);
+    const takeBaseIfDue = createBaseTask(ctx);
+    const maintenanceMs = Math.min(MAINTENANCE_INTERVAL_MS, request.keepForMs / 6);
+    await Promise.all([
+      new Follower(ctx, writer, headEvents).run(),
+      uploadContinuously(ctx, writer),
+      repeat(ctx, 'base', BASE_CHECK_MS, async () => {
+        archive.keys = await tools.readKeys();
+        await takeBaseIfDue();
+      }),
+      // The first round waits, so that it does not compete with catching up.
+      sleep(clock, maintenanceMs / 10, signal).then(() =>
+        repeat(ctx, 'maintenance', [maintenanceMs, maintenanceMs], createMaintenanceTask(ctx)),
+      ),
+    ]);
+  };
+
+  return {
+    report: () => ({
+      clusterID,
+      problems: ctx.problems.list(),
+      ...(writer === undefined ? {} : { archive: describeArchive(ctx, writer) }),
+    }),
+    stopped: run().finally(() => members.close()),
+  };
+};

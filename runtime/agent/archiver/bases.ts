@@ -1,0 +1,100 @@
+/** Takes the archive's base snapshots. They are ordinary snapshots with a manifest, so they can be restored alone. */
+import { hash, randomUUID } from 'node:crypto';
+import { compareVersions, minorOf } from '../../../api/upgrade-path.ts';
+import { createEtcdClients } from '../../adapters/etcd/clients.ts';
+import { baseName, parseObjectPath } from '../../core/archive/layout.ts';
+import { type BaseCause, findBaseCause } from '../../core/archive/maintenance.ts';
+import type { EtcdMemberStatus } from '../../ports/etcd.ts';
+import type { EtcdWatchClient } from '../../ports/etcd-watch.ts';
+import { assertTested } from '../archive/etcd-schema.ts';
+import { storeSnapshot } from '../take-snapshot.ts';
+import type { ArchiverContext } from './context.ts';
+import { firstSuccess } from './members.ts';
+
+const STATE_INTERVAL_MS = 10_000;
+
+type Responder = { readonly client: EtcdWatchClient; readonly status: EtcdMemberStatus };
+
+/** The members that have applied everything in the log, which a linearizable read waits for. Throws if there is none. */
+const findUpToDate = async ({ members }: ArchiverContext): Promise<readonly [Responder, ...Responder[]]> => {
+  const attempts = members.clients.map(async (client) => {
+    await members.readRevision(client);
+    return { client, status: await client.status() };
+  });
+  const first = await firstSuccess(attempts);
+  const all = (await Promise.allSettled(attempts)).flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  return [first, ...all.filter((one) => one !== first)];
+};
+
+/** Returns a function that computes the `state` of a base snapshot that is taken next. */
+const createStateReader = (ctx: ArchiverContext): (() => Promise<string>) => {
+  let auth = { enabled: false, revision: 0n };
+  let checkedIndex = -1n;
+  return async () => {
+    const responders = await findUpToDate(ctx);
+    const [{ client, status }] = responders;
+    // AuthStatus appends one entry to the Raft log. If no other has been appended, the users cannot have changed, and
+    // an idle cluster stays idle.
+    if (status.raftIndex > checkedIndex) {
+      auth = await client.authState();
+      checkedIndex = status.raftIndex + 1n;
+    }
+    // The newest version changes only once in a rollout, and in a downgrade only when no member runs it any more.
+    const version =
+      responders
+        .map((one) => one.status.version)
+        .toSorted(compareVersions)
+        .at(-1) ?? status.version;
+    assertTested(version);
+    const { clusterID, keys } = ctx.catalog.archive;
+    const parts = [clusterID, auth.enabled, auth.revision, minorOf(version), keys?.current.id];
+    return hash('sha256', parts.join(' ')).slice(0, 16);
+  };
+};
+
+const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): Promise<void> => {
+  const { catalog, members, clock, signal } = ctx;
+  const { archive } = catalog;
+  const sources = (await findUpToDate(ctx)).map(({ client: { url } }) => ({ member: url, url }));
+  // Separate connections, so that the transfer delays no mark and a failed mark does not end the transfer.
+  const etcd = createEtcdClients();
+  try {
+    const { key, uri, manifest } = await storeSnapshot(
+      { snapshot: { name: 'archive-base', uid: randomUUID() }, cluster: ctx.request.cluster, members: sources },
+      {
+        store: archive.store,
+        etcd,
+        endpoint: (url) => members.endpoint(url),
+        now: () => new Date(clock.now()),
+        key: archive.keys?.current,
+        signal,
+      },
+      ({ revision }) =>
+        archive.key({ kind: 'base', name: baseName({ revision: Number(revision), time: clock.now(), state }) }),
+    );
+    const base = parseObjectPath(key.slice(archive.prefix.length), Number(manifest.sizeBytes));
+    if (base !== undefined) catalog.add(base);
+    ctx.log('stored a base snapshot', { uri, cause });
+  } finally {
+    etcd.close();
+  }
+};
+
+/** Returns the task that takes a base snapshot if one is due. */
+export const createBaseTask = (ctx: ArchiverContext): (() => Promise<void>) => {
+  const { catalog, clock, request } = ctx;
+  const readState = createStateReader(ctx);
+  let state: string | undefined;
+  let readAt = Number.NEGATIVE_INFINITY;
+  return async () => {
+    if (clock.elapsed() - readAt >= STATE_INTERVAL_MS) {
+      // The watch reports an unreachable cluster. Backing off here would delay the snapshot that closes its gap.
+      state = await readState().catch(() => undefined);
+      readAt = clock.elapsed();
+    }
+    const cause = findBaseCause({ ...catalog.partition(), now: clock.now(), keepForMs: request.keepForMs }, state);
+    if (cause === undefined) return;
+    state = await readState();
+    await takeBase(ctx, state, cause);
+  };
+};

@@ -1,0 +1,189 @@
+/**
+ * Follows the cluster's revisions through a watch on one member.
+ *
+ * A member that is cut off keeps its watches open and silent, which looks like a cluster without writes. The follower
+ * therefore also asks the members in turn for the current revision. Each response is a mark: once the watch has reached
+ * its revision, the log is complete up to the time of the request. A watch that stays behind a mark is moved.
+ */
+import { FieldCursor } from '../../adapters/etcd/key-values.ts';
+import type { Position } from '../../core/archive/windows.ts';
+import { sleep } from '../../ports/clock.ts';
+import type { EtcdWatchClient, WatchedRevision } from '../../ports/etcd-watch.ts';
+import type { ArchiverContext } from './context.ts';
+import { createLeaseLogger } from './leases.ts';
+import type { LogWriter } from './log-writer.ts';
+import { firstSuccess } from './members.ts';
+
+const MARK_INTERVAL_MS = 500;
+const DISCOVERY_INTERVAL_MS = 10_000;
+/** How long a watch may be behind without receiving anything. It doubles each time, in case the cluster is just slow. */
+const STALL_MS = { min: 900, max: 30_000 };
+const RETRY_MS = { min: 100, max: 2_000 };
+/** Failed reads are a problem only if no member has responded for this long. */
+const UNCONFIRMED_MS = 3_000;
+/**
+ * etcd rereads the whole backlog of a watch under a lock for every 1,000 revisions that it sends. Beyond this backlog
+ * that would stall writes, so the archiver accepts a gap instead.
+ */
+const MAX_BACKLOG = 10_000;
+
+class ArchiveDiverged extends Error {
+  override readonly name = 'ArchiveDiverged';
+}
+
+/** Whether `stored` has all these events, in order. A compaction may have removed some events of a revision. */
+const containsEvents = (stored: Buffer, events: Buffer): boolean => {
+  let from = 0;
+  for (const cursor = new FieldCursor(events); from >= 0 && cursor.next(); )
+    from = stored.indexOf(events.subarray(cursor.start, cursor.end), from);
+  return from >= 0;
+};
+
+export class Follower {
+  readonly #ctx: ArchiverContext;
+  readonly #writer: LogWriter;
+  readonly #logLease: (id: bigint) => void;
+  /** The events of the last revision in the log, if they are known. */
+  #headEvents: Buffer | undefined;
+  /** Why the log cannot be continued. */
+  #broken: string | undefined;
+  #lastWatched: EtcdWatchClient | undefined;
+  /** The marks that the watch has not reached yet. */
+  #ahead: Position[] = [];
+  /** Since when the watch has been behind a mark without receiving anything. */
+  #waitingSince: number | undefined;
+  #stallMs = STALL_MS.min;
+
+  constructor(ctx: ArchiverContext, writer: LogWriter, headEvents: Buffer | undefined) {
+    this.#ctx = ctx;
+    this.#writer = writer;
+    this.#headEvents = headEvents;
+    this.#logLease = createLeaseLogger(ctx, writer);
+  }
+
+  async run(): Promise<void> {
+    const { clock, problems, signal } = this.#ctx;
+    while (!signal.aborted) {
+      try {
+        if (!this.#writer.isFull) await this.#watch();
+      } catch (error) {
+        if (!signal.aborted) problems.set('watch', error);
+      }
+      await sleep(clock, problems.backoffMs('watch', RETRY_MS.min, RETRY_MS.max), signal);
+    }
+  }
+
+  async #readMark(client: EtcdWatchClient): Promise<Position> {
+    const time = this.#ctx.clock.now();
+    return { time, revision: await this.#ctx.members.readRevision(client) };
+  }
+
+  /** Takes the member that responds first, giving the others a head start over the one that has just failed. */
+  async #selectMember(): Promise<{ readonly client: EtcdWatchClient; readonly mark: Position }> {
+    const { members, clock, signal } = this.#ctx;
+    await members.reloadCredentials();
+    return firstSuccess(
+      members.clients.map(async (client) => {
+        if (client === this.#lastWatched) await sleep(clock, RETRY_MS.min, signal);
+        return { client, mark: await this.#readMark(client) };
+      }),
+    );
+  }
+
+  /** Returns the revision at which the watch starts. */
+  #resume(mark: Position): number {
+    const { head } = this.#writer;
+    if (mark.revision < head)
+      throw new ArchiveDiverged(`the cluster is at revision ${mark.revision}, but the archive is at ${head}`);
+    const cause = mark.revision - head > MAX_BACKLOG ? 'backlog' : this.#broken;
+    this.#broken = undefined;
+    // Repeating the last revision shows whether this is the same history. It also makes the watch fail after a
+    // compaction at the next revision, some of whose events etcd would then silently omit.
+    if (head > 0 && cause === undefined) return head;
+    if (mark.revision > head) {
+      if (head > 0) this.#ctx.log('gap in the log', { from: head + 1, to: mark.revision, cause });
+      this.#writer.startAt(mark);
+      this.#headEvents = undefined;
+    }
+    // A revision that was too large cannot be repeated.
+    return cause === 'tooLarge' ? mark.revision + 1 : mark.revision;
+  }
+
+  async #watch(): Promise<void> {
+    const { request, log } = this.#ctx;
+    const { client, mark } = await this.#selectMember();
+    const start = { clusterId: request.cluster.clusterID, revision: this.#resume(mark) };
+    log('watching', { url: client.url, revision: start.revision });
+    this.#lastWatched = client;
+    this.#ahead = mark.revision > this.#writer.head ? [mark] : [];
+    this.#waitingSince = undefined;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, this.#ctx.signal]);
+    this.#supervise(client, signal).catch((error: unknown) => ended.abort(error));
+    try {
+      this.#broken = await client.watchAll(start, (watched) => this.#receive(watched), signal);
+    } finally {
+      ended.abort();
+    }
+  }
+
+  #receive({ revision, events, leases }: WatchedRevision): void {
+    const writer = this.#writer;
+    if (revision === writer.head && this.#headEvents !== undefined && !containsEvents(this.#headEvents, events))
+      throw new ArchiveDiverged(`revision ${revision} of the cluster differs from the archived one`);
+    if (revision <= writer.head) return;
+    if (revision > writer.head + 1) {
+      this.#broken = 'skipped';
+      throw new Error(`the watch skipped from revision ${writer.head} to ${revision}`);
+    }
+    if (writer.isFull) throw new Error('the watch is paused until the store has accepted the buffered log');
+    writer.appendRevision(events);
+    this.#headEvents = events;
+    this.#waitingSince = undefined;
+    for (const id of leases) this.#logLease(id);
+    if (this.#ahead.length > 0) this.#confirmMarks();
+  }
+
+  #confirmMarks(): void {
+    const { head } = this.#writer;
+    const reached = this.#ahead.findLast(({ revision }) => revision <= head);
+    if (reached === undefined) return;
+    this.#ahead = this.#ahead.filter(({ revision }) => revision > head);
+    this.#writer.mark(reached);
+    if (this.#ahead.length === 0) this.#stallMs = STALL_MS.min;
+    this.#ctx.problems.clear('watch');
+  }
+
+  /** Requests marks until the signal is aborted, and throws if the watch does not keep up with them. */
+  async #supervise(watched: EtcdWatchClient, signal: AbortSignal): Promise<void> {
+    const { members, clock, problems } = this.#ctx;
+    let respondedAt = clock.elapsed();
+    let newestTurn = 0;
+    // The watch may still work, for example with a password that has just been changed.
+    const onFailure = (error: unknown): void => {
+      if (!signal.aborted && clock.elapsed() - respondedAt > UNCONFIRMED_MS) problems.set('watch', error);
+    };
+    for (let turn = 0; ; turn += 1) {
+      if (turn % (DISCOVERY_INTERVAL_MS / MARK_INTERVAL_MS) === 0) members.discover().catch(onFailure);
+      await sleep(clock, MARK_INTERVAL_MS, signal);
+      if (signal.aborted) return;
+      this.#checkProgress(watched);
+      const { clients } = members;
+      this.#readMark(clients[turn % clients.length] ?? watched).then((mark) => {
+        if (signal.aborted || turn < newestTurn) return;
+        [respondedAt, newestTurn] = [clock.elapsed(), turn];
+        this.#ahead.push(mark);
+        this.#confirmMarks();
+        if (this.#ahead.length > 0) this.#waitingSince ??= respondedAt;
+      }, onFailure);
+    }
+  }
+
+  #checkProgress({ url }: EtcdWatchClient): void {
+    const behind = (this.#ahead.at(-1)?.revision ?? 0) - this.#writer.head;
+    const now = this.#ctx.clock.elapsed();
+    const isStalled = now - (this.#waitingSince ?? now) >= this.#stallMs;
+    if (isStalled) this.#stallMs = Math.min(STALL_MS.max, 2 * this.#stallMs);
+    if (isStalled || behind > 2 * MAX_BACKLOG) throw new Error(`the watch on ${url} is ${behind} revisions behind`);
+  }
+}
