@@ -1,11 +1,12 @@
 /**
- * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot users]` measures the
- * operator's latency and resource usage against budgets. Results depend on the machine and its load, so a missed budget
- * is reported but does not fail the command.
+ * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold users]`
+ * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
+ * a missed budget is reported but does not fail the command.
  */
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
+import { benchArchiver, benchFold } from './archive.ts';
 import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFunction, type Measurement } from './function.ts';
@@ -32,6 +33,8 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   upgrade: onCluster(benchUpgrade),
   renewal: onCluster(benchRenewal),
   snapshot: benchSnapshot,
+  archive: benchArchiver,
+  fold: benchFold,
   breaker: onCluster(benchBreaker),
   settled: onCluster(benchSettled),
   users: onCluster(benchUsers),

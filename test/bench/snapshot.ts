@@ -3,11 +3,10 @@
  * sequentially, as separate processes, against the same large database and a real S3 server.
  */
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -29,70 +28,16 @@ import { VERSION } from '../e2e/etcd-cluster.ts';
 import { freePorts } from '../free-ports.ts';
 import { median } from './cluster.ts';
 import type { Measurement } from './function.ts';
+import { type RunResult, runMeasured } from './process.ts';
 
 const MIB = 1024 * 1024;
 const DATABASE_MIB = Number(process.env.ETCD_OPERATOR_BENCH_DATABASE_MIB ?? 2_048);
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 3);
-const SAMPLE_MS = 200;
 const CONCURRENCY = 4;
 const BUDGET = 0.9;
 
 const print = (line: string): void => {
   process.stdout.write(`${line}\n`);
-};
-
-type RunResult = {
-  readonly seconds: number;
-  /** CPU time, which is less sensitive to machine load than `seconds`. */
-  readonly cpuSeconds: number;
-  readonly memoryMiB: readonly number[];
-  readonly peakMiB: number;
-};
-
-/** The CPU time of a process: `utime` plus `stime` in proc(5), which Linux reports in hundredths of a second. */
-const readCpuSeconds = async (pid: number): Promise<number | undefined> => {
-  const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-  // Skip the command name, which may contain spaces and parentheses.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return fields.length < 13 ? undefined : (Number(fields[11]) + Number(fields[12])) / 100;
-};
-
-const readMemory = async (pid: number): Promise<{ readonly now: number; readonly peak: number } | undefined> => {
-  const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
-  const read = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) / 1024;
-  return text.includes('VmRSS') ? { now: read('VmRSS'), peak: read('VmHWM') } : undefined;
-};
-
-/** Runs a command and measures its wall time, memory and CPU time. On failure, the error includes its output. */
-const ran = async (command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<RunResult> => {
-  const started = performance.now();
-  const child: ChildProcess = spawn(command, args, {
-    env: { PATH: process.env.PATH, ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let output = '';
-  child.stdout?.on('data', (piece: Buffer) => (output += piece.toString()));
-  child.stderr?.on('data', (piece: Buffer) => (output += piece.toString()));
-  let ended: number | undefined;
-  const over = once(child, 'close').then(([code]) => {
-    ended = performance.now();
-    return code as number | null;
-  });
-  const memoryMiB: number[] = [];
-  let peakMiB = 0;
-  let processorSeconds = 0;
-  while (ended === undefined) {
-    const memory = await readMemory(child.pid ?? 0);
-    if (memory !== undefined) {
-      memoryMiB.push(memory.now);
-      peakMiB = Math.max(peakMiB, memory.peak);
-    }
-    processorSeconds = (await readCpuSeconds(child.pid ?? 0)) ?? processorSeconds;
-    await Promise.race([over, pause(SAMPLE_MS)]);
-  }
-  const code = await over;
-  if (code !== 0) throw new Error(`${command} ${args[0]} exited with ${code}: ${output.slice(-2_000)}`);
-  return { seconds: (ended - started) / 1_000, cpuSeconds: processorSeconds, memoryMiB, peakMiB };
 };
 
 const seconds = (ran: RunResult): number => ran.seconds;
@@ -205,11 +150,15 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
           members: [{ member: 'bench-0', url: etcd.url }],
           destination,
         };
-        return ran(process.execPath, [...flags, agent, 'snapshot', '--volume', volume, '--keys', keys, '--port', '0'], {
-          ...credentials,
-          [SNAPSHOT_REQUEST_ENV]: JSON.stringify(order),
-          ETCD_OPERATOR_TERMINATION_LOG: join(scratch, 'report'),
-        });
+        return runMeasured(
+          process.execPath,
+          [...flags, agent, 'snapshot', '--volume', volume, '--keys', keys, '--port', '0'],
+          {
+            ...credentials,
+            [SNAPSHOT_REQUEST_ENV]: JSON.stringify(order),
+            ETCD_OPERATOR_TERMINATION_LOG: join(scratch, 'report'),
+          },
+        );
       },
       clear: async () => {
         await rm(join(volume, 'bench'), { recursive: true, force: true });
@@ -217,9 +166,17 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
       },
     });
     const save = (file: string): Promise<RunResult> =>
-      ran(join(etcd.tools, 'etcdctl'), ['--endpoints', etcd.url, '--command-timeout', '10m', 'snapshot', 'save', file]);
+      runMeasured(join(etcd.tools, 'etcdctl'), [
+        '--endpoints',
+        etcd.url,
+        '--command-timeout',
+        '10m',
+        'snapshot',
+        'save',
+        file,
+      ]);
     const upload = (file: string, key: string): Promise<RunResult> =>
-      ran(
+      runMeasured(
         process.execPath,
         [join(import.meta.dirname, 'upload-file.ts'), file, s3.hostEndpoint, bucket.name, key],
         credentials,

@@ -27,7 +27,7 @@ export type RunningAgent = {
   kill(signal: NodeJS.Signals): void;
 };
 
-const storeEnv = ({ credentials, env }: S3Destination): NodeJS.ProcessEnv => ({
+export const storeEnv = ({ credentials, env }: S3Destination): NodeJS.ProcessEnv => ({
   AWS_ACCESS_KEY_ID: credentials?.accessKeyId ?? '',
   AWS_SECRET_ACCESS_KEY: credentials?.secretAccessKey ?? '',
   AWS_EC2_METADATA_DISABLED: 'true',

@@ -40,6 +40,29 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
+    test('putBytes replaces an object, and leaves nothing else to list', async () => {
+      const store = await open();
+      for (const text of ['first', 'second']) await store.putBytes(key('small/one'), Buffer.from(text));
+      assert.equal(String(Buffer.concat(await Array.fromAsync(store.read(key('small/one'))))), 'second');
+      assert.equal((await Array.fromAsync(store.list(key('small/')))).length, 1);
+      store.close();
+    });
+
+    test('removeUnfinished ends old uploads, and spares recent ones and stored objects', async () => {
+      const store = await open();
+      async function* interrupted(before: number): AsyncGenerator<Uint8Array> {
+        yield* inChunks(Buffer.alloc(9 * MIB));
+        await store.removeUnfinished(key('unfinished/'), before);
+      }
+      const put = (name: string, before: number) =>
+        store.put(key(`unfinished/${name}`), interrupted(before), { owner: 'a' });
+      await put('recent', Date.now() - 3_600_000);
+      await assert.rejects(put('old', Date.now() + 3_600_000), StoreError);
+      const left = await Array.fromAsync(store.list(key('unfinished/')), (object) => object.key);
+      assert.deepEqual(left, [key('unfinished/recent')]);
+      store.close();
+    });
+
     test("if the body fails, put throws the body's error and stores nothing", async () => {
       const store = await open();
       for (const size of [1_000, 20 * MIB]) {

@@ -38,15 +38,15 @@ describe('a soak', () => {
   });
 
   test('exits with 0 if no case failed, and runs a soak that needs a cluster only if it is named', async () => {
-    const onCluster: Soak = { ...sevens, onCluster: true };
-    const { code, output } = await run({ sevens, onCluster }, '--seed', '15', '--minutes', '0');
+    const optIn: Soak = { ...sevens, optIn: true };
+    const { code, output } = await run({ sevens, optIn }, '--seed', '15', '--minutes', '0');
     assert.equal(code, 0);
-    assert.doesNotMatch(output, /onCluster/);
-    assert.match((await run({ sevens, onCluster }, 'onCluster', '--seed', '15')).output, /== onCluster/);
+    assert.doesNotMatch(output, /optIn/);
+    assert.match((await run({ sevens, optIn }, 'optIn', '--seed', '15')).output, /== optIn/);
   });
 
   for (const [name, soak] of Object.entries(soaks)) {
-    if (soak.onCluster) continue;
+    if (soak.optIn) continue;
     test(`${name} runs a case by name, and starts with the same case for the same seed`, async () => {
       const first = async (): Promise<string | undefined> => {
         for await (const one of soak.cases(3)) return one;

@@ -6,8 +6,8 @@ import { Command, InvalidArgumentError } from 'commander';
 /** A test with enough cases to run for hours. */
 export type Soak = {
   readonly what: string;
-  /** Needs a real cluster, so it only runs when named explicitly. */
-  readonly onCluster?: true;
+  /** Needs a real cluster or binaries, so it only runs when named explicitly. */
+  readonly optIn?: true;
   /** The case names, which are deterministic for a seed. The sequence may be infinite. */
   cases(seed: number): Iterable<string> | AsyncIterable<string>;
   /** Rejects if the case fails. */
@@ -90,8 +90,8 @@ export const runSoaks = async (soaks: Soaks, args: readonly string[], print: Pri
   if (only !== undefined && command.args.length !== 1)
     command.error('--case requires the name of exactly one soak test');
 
-  const chosen = Object.entries(soaks).filter(([name, { onCluster }]) =>
-    command.args.length === 0 ? onCluster === undefined : command.args.includes(name),
+  const chosen = Object.entries(soaks).filter(([name, { optIn }]) =>
+    command.args.length === 0 ? optIn === undefined : command.args.includes(name),
   );
   const end = performance.now() + minutes * 60_000;
   const results: SoakResult[] = [];

@@ -149,13 +149,25 @@ const properties: Soak = {
   },
 };
 
+const ARCHIVE_TESTS = ['archive-restore', 'archive-kills'] as const;
+
+const archive: Soak = {
+  what: 'continuous backup with random histories and kills, against real etcd and S3 processes, as in test/contract',
+  optIn: true,
+  cases: (seed) => seeded(ARCHIVE_TESTS, seed),
+  run: async (name) => {
+    const { what, rest } = parseCaseName(name, ARCHIVE_TESTS);
+    await runTestFile(`test/contract/${what}.test.ts`, { ARCHIVE_SEED: String(numberIn(rest)) });
+  },
+};
+
 const KILLS = ['snapshot-kills', 'restore-kills', 'runtime'] as const;
 /** Several rounds share a cluster, because creating one takes as long as a round. */
 const KILL_ROUNDS = '5';
 
 const kills: Soak = {
   what: 'random kills on a real cluster, as in test/e2e/faults; the seed determines what is killed and when',
-  onCluster: true,
+  optIn: true,
   cases: (seed) => seeded(KILLS, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, KILLS);
@@ -168,4 +180,4 @@ const kills: Soak = {
   },
 };
 
-export const soaks: Soaks = { days, edits, walks, deaths, model, properties, kills };
+export const soaks: Soaks = { days, edits, walks, deaths, model, properties, archive, kills };

@@ -1,0 +1,133 @@
+/** The archiver against real etcd and a real S3 server, with one kind of trouble per test. */
+import assert from 'node:assert/strict';
+import { cp, rename, rm } from 'node:fs/promises';
+import { describe, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isBase } from '../../runtime/core/archive/layout.ts';
+import { versions } from '../../scripts/lib/versions.ts';
+import { openArchiveLab } from './archive-lab.ts';
+import { eventually } from './eventually.ts';
+
+const version = versions.etcd;
+
+// Most of the time is spent waiting.
+describe('the archiver', { concurrency: 3 }, () => {
+  test('follows the start of authentication, and restores the users', async () => {
+    await using lab = await openArchiveLab({ version });
+    const { client, url } = lab.first;
+    const archiver = await lab.startArchiver({}, { ETCD_PASSWORD: 'secret' });
+    await archiver.reaches(1);
+    await client.userAdd('root', 'secret');
+    await client.roleAdd('root');
+    await client.userGrantRole('root', 'root');
+    await client.authEnable();
+    const root = lab.clients.at({ url, auth: { username: 'root', password: 'secret' } });
+    await root.userAdd('app', 'of-app');
+    await archiver.reaches(await root.put('a', '1'));
+    await eventually(async () => {
+      await pause(1_000);
+      assert.ok((await lab.archive.list()).objects.filter(isBase).length > 1);
+      await using restored = await lab.restore({ latest: true }, 'secret');
+      assert.equal(await restored.client.checkPassword('app', 'of-app'), 'accepted');
+    }, 90_000);
+  });
+
+  test('confirms an idle cluster without writing to it or to the store', async () => {
+    await using lab = await openArchiveLab({ version });
+    const archiver = await lab.startArchiver();
+    await archiver.reaches(1);
+    const observe = async () => [(await lab.first.client.status()).raftIndex, await lab.archive.list()];
+    const [before, since] = [await observe(), Date.now()];
+    await archiver.until(({ archive }) => Date.parse(archive?.archivedUntil ?? '') > since + 13_000);
+    assert.deepEqual(await observe(), before);
+    await using restored = await lab.restore({ latest: true });
+    assert.equal(restored.fetched.revision, '1');
+  });
+
+  test('discovers the members, and leaves one that has stopped responding', async () => {
+    await using lab = await openArchiveLab({ version, size: 3 });
+    const archiver = await lab.startArchiver({ endpoints: [lab.first.url] });
+    await archiver.reaches(1);
+    await lab.first.process.freeze();
+    const revision = Number(await eventually(async () => lab.members[1]?.client.put('a', '1')));
+    assert.equal((await archiver.reaches(revision)).length, 1);
+  });
+
+  test('flushes when it is terminated, catches up after a restart, and reports a gap after a compaction', async () => {
+    await using lab = await openArchiveLab({ version });
+    const { client } = lab.first;
+    let archiver = await lab.startArchiver({ flushIntervalMs: 600_000 });
+    await archiver.reaches(1);
+    await client.put('a', '2');
+    // The lag grows only once the archiver has a write that it has not stored.
+    await archiver.until(({ archive }) => (archive?.lagMs ?? 0) > 3_000);
+    assert.equal(await archiver.stop('SIGTERM'), 0);
+    assert.equal((await lab.fetchTo({ latest: true })).revision, '2');
+
+    await client.put('a', '3');
+    archiver = await lab.startArchiver();
+    assert.deepEqual(await archiver.reaches(3), [[1, 3]]);
+    await archiver.stop();
+
+    await client.put('a', '4');
+    await client.compact(await client.put('a', '5'));
+    archiver = await lab.startArchiver();
+    assert.deepEqual(await archiver.reaches(5), [
+      [1, 3],
+      [5, 5],
+    ]);
+    await assert.rejects(
+      lab.fetchTo({ revision: '4' }),
+      /ArchiveTargetUnavailable: .* gap.* revision 3 .* revision 5 /,
+    );
+  });
+
+  test('leaves a gap for a revision that is too large, and continues', async () => {
+    await using lab = await openArchiveLab({ version });
+    const { client, etcd3 } = lab.first;
+    const keys = Array.from({ length: 34 }, (_, index) => `large-${index}`);
+    for (const key of keys) await client.put(key, 'x'.repeat(1024 * 1024));
+    const archiver = await lab.startArchiver();
+    await archiver.reaches(35);
+    const touch = (some: string[]) =>
+      etcd3.kv.txn({ success: some.map((key) => ({ request_put: { key: Buffer.from(key), ignore_value: true } })) });
+    await touch(keys.slice(0, 6));
+    await archiver.reaches(36);
+    await touch(keys);
+    await archiver.reaches(37);
+    assert.deepEqual(await archiver.reaches(await client.put('a', '')), [
+      [35, 36],
+      [37, 38],
+    ]);
+    assert.equal((await lab.fetchTo({ revision: '36' })).promisedKeys, '34');
+  });
+
+  test('stops if the cluster was rolled back under the same ID', async () => {
+    await using lab = await openArchiveLab({ version });
+    const member = lab.first;
+    const whileStopped = async (work: () => Promise<void>): Promise<void> => {
+      await member.process.stop();
+      await work();
+      await member.restart();
+      await eventually(() => member.client.get('ready'));
+    };
+    await whileStopped(() => cp(member.dataDirectory, lab.bench.path('copy'), { recursive: true }));
+    const earlier = await lab.startArchiver();
+    await earlier.reaches(1);
+    await earlier.reaches(await member.client.put('a', 'original'));
+    await earlier.stop();
+    await whileStopped(async () => {
+      await rm(member.dataDirectory, { recursive: true });
+      await rename(lab.bench.path('copy'), member.dataDirectory);
+    });
+    const archiver = await lab.startArchiver();
+    const diverged = (pattern: RegExp) =>
+      archiver.until(({ problems }) =>
+        problems.some((one) => one.reason === 'ArchiveDiverged' && pattern.test(one.message)),
+      );
+    await diverged(/is at revision 1/);
+    await member.client.put('a', 'other');
+    await member.client.put('b', 'other');
+    assert.equal((await diverged(/differs/)).archive?.archivedRevision, '2');
+  });
+});
