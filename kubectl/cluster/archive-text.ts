@@ -3,7 +3,7 @@ import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
 import { formatBytes } from '../../api/bytes.ts';
 import { pluralize } from '../../api/pluralize.ts';
 import { ago, type Cell, duration, labelled, type Page, table } from '../util/terminal.ts';
-import { type ArchiveSpan, withGaps } from './archive.ts';
+import { type ArchiveSpan, isArchiving, withGaps } from './archive.ts';
 
 export const spanRevisions = ({ restorable, fromRevision, toRevision }: ArchiveSpan): string =>
   restorable ? `${fromRevision} to ${toRevision}` : `between ${fromRevision} and ${toRevision}`;
@@ -34,17 +34,21 @@ export const formatLag = ({ lagSeconds, archivedUntil }: Partial<ArchiveStatus>,
   return `lag ${lagMs === 0 ? 'under 1 s' : duration(lagMs)} as of ${ago(now - lagMs, archivedUntil)}`;
 };
 
-export const formatReach = ({ windows = [], sizeBytes }: Partial<ArchiveStatus>, now: number): string => {
+export const formatReach = ({ windows = [], needsBase, sizeBytes }: Partial<ArchiveStatus>, now: number): string => {
   const [oldest, ...later] = windows;
   if (oldest === undefined) return 'no restorable window reported';
-  const gaps = later.length === 0 ? 'without gaps' : `with ${pluralize(later.length, 'gap')}`;
-  return `restorable from ${ago(now, oldest.from)} ${gaps}${sizeBytes === undefined ? '' : ` (${formatBytes(sizeBytes)})`}`;
+  const gaps = [
+    ...(later.length === 0 ? [] : [`with ${pluralize(later.length, 'gap')}`]),
+    ...(needsBase === true ? [`until an ongoing gap that began ${ago(now, windows.at(-1)?.to)}`] : []),
+  ];
+  const size = sizeBytes === undefined ? '' : ` (${formatBytes(sizeBytes)})`;
+  return `restorable from ${ago(now, oldest.from)} ${gaps.join(', ') || 'without gaps'}${size}`;
 };
 
 export const archiveText = (page: Page, archive: Partial<ArchiveStatus> | undefined, now: number): string[] => {
   if (archive === undefined) return [];
-  const { windows = [], damaged = [], lagSeconds } = archive;
-  const tone = windows.length === 1 && lagSeconds !== undefined ? undefined : 'warn';
+  const { damaged = [] } = archive;
+  const tone = isArchiving(archive) ? undefined : 'warn';
   return [
     ...labelled(page, 'Archive', [`${formatReach(archive, now)}, ${formatLag(archive, now)}`], tone),
     ...(damaged.length === 0 ? [] : labelled(page, '', [`damaged: ${damaged.join(', ')}`], 'bad')),

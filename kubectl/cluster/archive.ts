@@ -3,10 +3,8 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
-import { GROUP, LABELS } from '../../api/names.ts';
+import { LABELS } from '../../api/names.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
-
-const ARCHIVER_LABEL = `${GROUP}/archiver`;
 
 export const ARCHIVE_GUIDE = 'docs/guides/continuous-backup.md';
 
@@ -32,12 +30,16 @@ export const observedArchive = ({ schedule, etcdCluster }: Observed): Partial<Ar
   return cluster?.status?.backups?.archive ?? (cluster?.spec.backup?.continuous && {});
 };
 
-export const archiverSelector = (cluster: string): string => `${LABELS.snapshotOf}=${cluster},${ARCHIVER_LABEL}`;
+/** Whether the archiver was last seen extending a restorable window. */
+export const isArchiving = ({ windows = [], lagSeconds, needsBase }: Partial<ArchiveStatus>): boolean =>
+  windows.length > 0 && lagSeconds !== undefined && needsBase !== true;
+
+export const archiverSelector = (cluster: string): string => `${LABELS.snapshotOf}=${cluster},${LABELS.archiver}`;
 
 export const isArchiverOf =
   (cluster: string) =>
   ({ metadata: { labels = {} } = {} }: Pod): boolean =>
-    labels[LABELS.snapshotOf] === cluster && ARCHIVER_LABEL in labels;
+    labels[LABELS.snapshotOf] === cluster && LABELS.archiver in labels;
 
 export const isClusterID = (text: string): boolean => /^[0-9a-f]{1,16}$/.test(text);
 

@@ -1,6 +1,7 @@
 /** A cluster with a continuous backup that has one gap, and no running member. */
 import type { ArchiveWindow } from '../../api/archive.ts';
 import { LABELS } from '../../api/names.ts';
+import { ARCHIVER_CONTAINER } from '../../runtime/core/snapshots/archiver-pod.ts';
 import { ARCHIVER_REQUEST_ENV } from '../../runtime/core/store/archive.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { createFakeApi, type FakeApi, NAMESPACE } from './user.fixture.ts';
@@ -58,13 +59,13 @@ export const putArchiver = ({ store }: FakeApi, env: readonly object[] = []): vo
       metadata: {
         name: 'demo-archiver-x',
         namespace: NAMESPACE,
-        labels: { [LABELS.snapshotOf]: 'demo', 'etcd-operator.cozystack.io/archiver': 'demo' },
+        labels: { [LABELS.snapshotOf]: 'demo', [LABELS.archiver]: 'demo' },
       },
       spec: {
         nodeName: 'node-7',
         containers: [
           { name: 'sidecar', image: 'mesh:1' },
-          { name: 'archiver', image: 'runtime:2', env: [{ name: ARCHIVER_REQUEST_ENV, value: '{}' }, ...env] },
+          { name: ARCHIVER_CONTAINER, image: 'runtime:2', env: [{ name: ARCHIVER_REQUEST_ENV, value: '{}' }, ...env] },
         ],
         volumes: [{ name: 'store', persistentVolumeClaim: { claimName: 'backups' } }],
       },

@@ -1,6 +1,7 @@
 /** How the commands that are not specific to continuous backup present it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ARCHIVER_CONTAINER } from '../../runtime/core/snapshots/archiver-pod.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { remedyFor } from '../advice/advice.ts';
 import type { Connection } from '../cli/command.ts';
@@ -38,6 +39,11 @@ describe('continuous backup', () => {
     );
     const { output } = await runAs(forbidding(api, 'list etcdsnapshotschedules'), status, demo);
     assert.match(output, /no restorable window reported, lag unknown.*permission to list etcdsnapshotschedules/s);
+  });
+
+  it('does not hide in status a gap that is still open', async () => {
+    const api = archivedCluster({ archive: { windows: WINDOWS.slice(0, 1), needsBase: true } });
+    assert.match((await runAs(api, status, demo)).output, /from 25 min ago until an ongoing gap that began 20 min ago/);
   });
 
   it('is offered by recover, which clears the source of an earlier recovery', async () => {
@@ -78,7 +84,8 @@ describe('continuous backup', () => {
   it("has the archiver's log in logs and report", async () => {
     const api = archivedCluster();
     putArchiver(api);
-    const kubectl = (args: string): string => (args.includes('--container=archiver') ? `${minute(29)} stored\n` : '');
+    const kubectl = (args: string): string =>
+      args.includes(`--container=${ARCHIVER_CONTAINER} `) ? `${minute(29)} stored\n` : '';
     assert.match((await runAs(api, logs, demo, { kubectl })).output, /archiver +info +stored/);
     assert.equal(api.store.list(resources.pods).filter(belongsTo('demo')).length, 1);
   });

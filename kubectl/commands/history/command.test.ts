@@ -119,7 +119,7 @@ describe('kubectl etcd history', () => {
 
   it('suggests a recovery without quorum, and never a revision in a gap', async () => {
     const { output } = await run(withArchiver({ quorum: { phase: 'QuorumLost' } }));
-    assert.match(output, /spec.recovery.source.archive to \{revision: "149"\}/);
+    assert.match(output, /etcd recover demo\n.*--at 149 --cluster-id c1\n$/s);
     assert.doesNotMatch((await run(withArchiver(), {}, sending({ entries: [entry('100', 0, 1)] }))).output, /--at/);
   });
 

@@ -51,15 +51,16 @@ const suggestRestore = (
     .at(-1);
   if (example === undefined) return [];
   const status = ifKnown(quorum)?.status;
-  const earlier = clusterID === status?.clusterID ? undefined : clusterID;
-  const purpose = `to undo a revision and all later writes to any key, restore the revision before it. For ${example.revision}`;
-  if (status?.phase !== 'QuorumLost')
-    return [{ purpose, command: kubectl(restoreAtCommand(name, String(before(example)), earlier)) }];
-  const target = `{revision: "${before(example)}"${earlier === undefined ? '' : `, clusterID: "${earlier}"`}}`;
+  // A recovery to an earlier revision is refused while a survivor is ahead of it, so it takes two steps.
+  const isLost = status?.phase === 'QuorumLost';
+  const earlier = isLost || clusterID !== status?.clusterID ? clusterID : undefined;
   return [
+    ...(isLost
+      ? [{ purpose: `${name} has lost quorum, so recover it first`, command: kubectl(`etcd recover ${name}`) }]
+      : []),
     {
-      purpose: `${purpose}, since ${name} has lost quorum, set spec.recovery.source.archive to ${target}. Review the recovery first`,
-      command: kubectl(`etcd recover ${name}`),
+      purpose: `to undo a revision and all later writes to any key, restore the revision before it. For ${example.revision}`,
+      command: kubectl(restoreAtCommand(name, String(before(example)), earlier)),
     },
   ];
 };

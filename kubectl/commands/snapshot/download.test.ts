@@ -6,6 +6,7 @@ import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { streamVerifiedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
+import { putArchiver } from '../archive.fixture.ts';
 import { createFakeApi, NAMESPACE, runAs } from '../user.fixture.ts';
 import { snapshotDownload } from './download.ts';
 
@@ -103,6 +104,14 @@ describe('kubectl etcd snapshot download', () => {
     assert.equal(await proxyOfPod('http://new:3128'), 'http://new:3128');
     assert.equal(await proxyOfPod(''), undefined);
     await assert.rejects(proxyOfPod('http://me:secret@new'), /must not contain credentials/);
+  });
+
+  it('runs on the node where the archiver has mounted the volume', async () => {
+    const api = apiWithSnapshot({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
+    putArchiver(api);
+    const nodes = () => (api.store.list(resources.pods) as Pod[]).map(({ spec }) => spec?.nodeName);
+    const whileWaiting = (): Promise<void> => Promise.reject(new Error(nodes().join()));
+    await assert.rejects(runAs(api, snapshotDownload, { name: 'last' }, { whileWaiting }), /node-7,node-7/);
   });
 
   it('detects a stream that is truncated without an error', () =>

@@ -1,6 +1,6 @@
 /** The section on continuous backup: its lag, restorable windows and gaps. */
 import { html, nothing } from 'lit-html';
-import { type ArchiveSpan, withGaps } from '../../../cluster/archive.ts';
+import { type ArchiveSpan, isArchiving, withGaps } from '../../../cluster/archive.ts';
 import { formatLag, formatReach, spanLength, spanRevisions } from '../../../cluster/archive-text.ts';
 import type { ClusterPage } from '../model.ts';
 import { capitalize, formatTimestamps } from '../words.ts';
@@ -20,13 +20,13 @@ const spanRow = (span: ArchiveSpan): Renderable[] => [
 
 export const archiveSection = ({ status: { archive }, archiveActions }: ClusterPage, now: number): Renderable => {
   if (archive === undefined) return nothing;
-  const { windows = [], damaged = [], lagSeconds } = archive;
+  const { windows = [], damaged = [] } = archive;
   const rows = withGaps(windows).reverse().map(spanRow);
   const older = rows.slice(VISIBLE_SPANS);
   const summary = `${capitalize(formatReach(archive, now))}. ${capitalize(formatLag(archive, now))}.`;
   return section(
     'Continuous backup',
-    html`<p>${lagSeconds === undefined || rows.length === 0 ? statusLabel('warn', summary) : summary}</p>`,
+    html`<p>${isArchiving(archive) ? summary : statusLabel('warn', summary)}</p>`,
     damaged.length === 0 ? nothing : html`<p>${statusLabel('bad', `Damaged: ${damaged.join(', ')}`)}</p>`,
     rows.length === 0 ? nothing : table('Restorable windows', COLUMNS, rows.slice(0, VISIBLE_SPANS)),
     older.length === 0
