@@ -124,7 +124,10 @@ describe("the plugin's advice", () => {
       const older = transform(cluster, (key, value) =>
         key === 'conditionDetails' || key === 'readyDetails' ? undefined : value,
       );
-      assert.deepEqual(adviceFor(older), adviceFor(cluster), where);
+      // Those operators have no archive, so the fallback offers its line without recognizing the source.
+      const { consents, ...advice } = adviceFor(cluster);
+      const expected = { ...advice, consents: consents.map(({ archive: _, ...option }) => option) };
+      assert.deepEqual(adviceFor(older), expected, where);
       // Without quorum, the message about a lost node must not suggest deleting it.
       assert.deepEqual(lostNodeMessages(older), lostNodeMessages(cluster), where);
     }
