@@ -91,11 +91,11 @@ export const signalEtcd = async (pod: { readonly name: string }, signal: NodeJS.
   else process.kill(pid, signal);
 };
 
-/** The process ID of a Pod's etcd. This machine sees it, because the nodes of the local cluster run on it. */
-export const processOf = async (pod: { readonly name: string }): Promise<number> => {
+/** The process ID of a Pod's program. This machine sees it, because the nodes of the local cluster run on it. */
+export const processOf = async (pod: { readonly name: string }, program = 'etcd'): Promise<number> => {
   for (const pid of await processesInGroups()) {
     const cmdline = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-    if (!cmdline.startsWith('/usr/local/bin/etcd\0')) continue;
+    if (!cmdline.startsWith(`/usr/local/bin/${program}\0`)) continue;
     // In the container's file system, the host name is the name of the Pod.
     const host = await readFile(`/proc/${pid}/root/etc/hostname`, 'utf8').catch(() => '');
     if (host.trim() === pod.name) return pid;

@@ -3,8 +3,11 @@
  * mounted from the host into a busybox container. Everything about etcd comes from the guide and the user's Secret.
  */
 import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { request } from 'node:https';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { binaryPath, ensureBuilds, etcdBuild, kubernetesBuild } from '../../../scripts/lib/builds.ts';
 import { cacheDirectory } from '../../../scripts/lib/cache.ts';
@@ -157,6 +160,20 @@ export const guestKubectl = (ns: TestNamespace, ...args: readonly string[]): Pro
   const login = ['--server=https://localhost:6443', '--insecure-skip-tls-verify', `--token=${API_TOKEN}`];
   const kubectl = ['/kubectl', ...login, '--cache-dir=/tmp/cache', '--request-timeout=10s'];
   return ns.kubectl(['exec', 'deployment/kube-apiserver', '--', ...kubectl, ...args]);
+};
+
+/** Sends requests to that API server from this process, for tests that need the exact time of a response. */
+export const connectToGuest = async (ns: TestNamespace) => {
+  const host = await ns.kubectl(['get', 'pod', '-l', 'app=kube-apiserver', '-o', 'jsonpath={.items[0].status.podIP}']);
+  const headers = { authorization: `Bearer ${API_TOKEN}`, 'content-type': 'application/json' };
+  return async (method: string, path: string, body?: object) => {
+    const options = { host, port: 6443, method, path, headers, rejectUnauthorized: false };
+    const sent = request({ ...options, signal: AbortSignal.timeout(10_000) }).end(JSON.stringify(body));
+    const [response] = await once(sent, 'response');
+    const content = await text(response);
+    if (response.statusCode >= 300) throw new Error(content);
+    return JSON.parse(content);
+  };
 };
 
 const ETCDCTL_WITH_SECRET = `cd /etc/etcd

@@ -108,7 +108,7 @@ test(
   { skip },
   inNamespace('monitoring', async (ns, t) => {
     const bucket = await ensureBucket(cluster, 'e2e-monitoring');
-    const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
+    const backup = { schedule: '0 0 1 1 *', continuous: {}, destination: { s3: bucket.location } };
     await ns.apply(bucket.secret('s3'), ...issuers('clients'), ...issuers('members'));
     await ns.apply(etcdCluster('demo', { storage: inMemory, tls: issuedBy('clients', 'members'), backup }));
     await ready(ns, 'demo', { deadlineMs: 180_000 });

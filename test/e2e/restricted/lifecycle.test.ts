@@ -18,6 +18,7 @@ import {
   restrictedNamespace,
   tolerations,
 } from '../../cluster/restricted/settings.ts';
+import { waitUntilArchived } from '../archive.ts';
 import { ensureBucket } from '../bucket.ts';
 import {
   condition,
@@ -215,6 +216,24 @@ const restore: Stage = {
   },
 };
 
+const restoreFromArchive: Stage = {
+  name: 'is archived continuously, and restored to a revision',
+  async run(expected) {
+    const { location, secret } = await ensureBucket(cluster, 'e2e-restricted');
+    await ns.apply(secret('s3'));
+    await edit(ns, 'demo', { backup: { schedule: '0 0 1 1 *', continuous: {}, destination: { s3: location } } });
+    await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW_WAIT);
+    await write(expected, 'only in the log');
+    const { clusterID, revision } = await assertData(expected);
+    await demo.asRoot(PASSWORD, (root) => root.put('mistake', ''));
+    await waitUntilArchived(ns);
+    await ns.apply(restoreOf('to-revision', clusterID, { archive: { revision: String(revision) } }));
+    await waitForRestore(ns, 'to-revision', 'Complete');
+    await assertData(expected);
+    await edit(ns, 'demo', { backup: null });
+  },
+};
+
 const recoverTo = (size: number): Stage => ({
   name: 'recovers from a lost quorum',
   async run(expected) {
@@ -252,7 +271,7 @@ const deleteAndReturn: Stage = {
 
 /** Growing to three members behind the DNS cache takes 90 s, so only the variant repeats it after each disaster. */
 const stages: readonly Stage[] = withVariants
-  ? [create, scale, roll, snapshot, prove, usePlugin, restore, recoverTo(3), deleteAndReturn]
+  ? [create, restoreFromArchive, scale, roll, snapshot, prove, usePlugin, restore, recoverTo(3), deleteAndReturn]
   : [create, snapshot, prove, usePlugin, restore, scale, roll, deleteAndReturn, recoverTo(1)];
 
 const skip = !cluster.local ? 'needs the local cluster' : cluster.s3 === undefined ? 'needs an S3 server' : false;

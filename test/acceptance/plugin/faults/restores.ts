@@ -44,6 +44,12 @@ export const restoreFaults: Faults = {
     await restoreIntoNewCluster(ns, { s3: { ...s3, endpoint: 'http://127.0.0.1:9' } });
     await explains(/StoreUnreachable.*edit etcdcluster/s);
   },
+  'The archive cannot be restored': async ({ ns, expectExplanation: explains }) => {
+    const { s3 } = await snapshotOtherCluster(ns);
+    const source = { s3: { ...s3, key: `${ns.namespace}/source_archive` }, archive: { latest: true } };
+    await restoreIntoNewCluster(ns, source);
+    await explains(/ArchiveTargetUnavailable.*contains\s+no\s+archive/s);
+  },
 };
 
 /** Faults that must hit a step lasting a few seconds. Most of them stop a node or the controller. */

@@ -1,0 +1,56 @@
+/** Continuous backup on a ReadWriteOnce volume. test/acceptance/continuous-backup.test.ts covers S3 and disasters. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { History } from '../../../api/archive.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
+import { run } from '../../../scripts/lib/command.ts';
+import { waitUntilArchived } from '../archive.ts';
+import { put, read } from '../client.ts';
+import { condition, etcdCluster, getCluster, podsOf, ready } from '../etcd-cluster.ts';
+import { pluginEntry } from '../forecast.ts';
+import { reachable } from '../identity.ts';
+import { allKinds, connected, inNamespace } from '../namespace.ts';
+import { restoreOf, waitForProof, waitForRestore } from '../snapshots.ts';
+
+const SLOW_WAIT = { deadlineMs: 300_000 };
+const { cluster } = await connected();
+
+test(
+  'a write is found in the history of the archive, and undone by a restore',
+  { skip: !cluster.local && 'needs to reach the Pods of the local cluster' },
+  inNamespace('continuous', async (ns) => {
+    const volume = {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'backups' },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    };
+    const backup = { schedule: '0 0 1 1 *', continuous: {}, destination: { pvc: { claimName: 'backups' } } };
+    await ns.apply(volume, etcdCluster('demo', { replicas: 1, backup }));
+    await ready(ns, 'demo', SLOW_WAIT);
+    await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW_WAIT);
+    const { clusterID = '', backups } = (await getCluster(ns, 'demo')).status ?? {};
+    assert.equal(backups?.archive?.uri, `pvc://backups/${ns.namespace}/demo_archive`);
+
+    const member = async () => reachable(await podsOf(ns, 'demo'))[0] ?? assert.fail('no member has an address');
+    for (const value of ['good', 'mistake']) await put(ns, await member(), '/app/key', value);
+    await waitUntilArchived(ns);
+
+    const snapshot = (await ns.list(allKinds.etcdsnapshots))[0]?.metadata.name ?? '';
+    await ns.kubectl(['annotate', 'etcdsnapshot', snapshot, `${ANNOTATIONS.prove}=once`]);
+    const command = [process.execPath, pluginEntry, '-n', ns.namespace, 'history', 'demo', '/app/', '-o', 'json'];
+    const { entries } = JSON.parse(await run(command, { env: cluster.env })) as History;
+    assert.deepEqual(
+      entries.map(({ revision }) => revision),
+      ['2', '3'],
+    );
+    const proof = await waitForProof(ns, snapshot, 'once');
+    assert.deepEqual([proof.result, proof.archive?.result], ['Passed', 'Equal'], JSON.stringify(proof));
+
+    await ns.apply(restoreOf('back', clusterID, { archive: { revision: '2' } }));
+    const { verified } = await waitForRestore(ns, 'back', 'Complete');
+    assert.match(verified?.hash ?? '', /at revision 2$/);
+    assert.equal(await read(ns, await member(), '/app/key'), 'good');
+    assert.equal((await waitUntilArchived(ns)).windows.length, 1, 'the restored cluster is archived too');
+  }),
+);
