@@ -117,10 +117,6 @@ export type EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator =
 export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
-/**
- * Reason in BackupHealthy.
- */
-export type EtcdClusterBackupsArchiveFailureReason = 'ArchiveDamaged' | 'ArchiveDiffers';
 
 /**
  * EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
@@ -1661,19 +1657,19 @@ export interface EtcdClusterBackupsArchiveWindow {
   /**
    * First revision, in decimal.
    */
-  fromRevision: string;
+  fromRevision?: string;
   /**
    * Last revision, in decimal.
    */
-  toRevision: string;
+  toRevision?: string;
   /**
    * Earliest time.
    */
-  from: string;
+  from?: string;
   /**
    * Latest time.
    */
-  to: string;
+  to?: string;
 }
 /**
  * The last failed verification. It is removed when the archive passes a restore test.
@@ -1682,11 +1678,11 @@ export interface EtcdClusterBackupsArchiveFailure {
   /**
    * Reason in BackupHealthy.
    */
-  reason: EtcdClusterBackupsArchiveFailureReason;
+  reason?: string;
   /**
    * Human-readable details.
    */
-  message: string;
+  message?: string;
   /**
    * The EtcdSnapshot whose restore test found it. Unset if the archiver did.
    */
@@ -1699,11 +1695,11 @@ export interface EtcdClusterBackupsArchive {
   /**
    * Directory of the archive: s3://bucket/key or pvc://claim/path.
    */
-  uri: string;
+  uri?: string;
   /**
    * ID of the etcd cluster that is being archived.
    */
-  clusterID: string;
+  clusterID?: string;
   /**
    * Last stored revision, in decimal.
    */

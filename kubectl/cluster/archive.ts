@@ -27,7 +27,9 @@ export const observedArchive = ({ schedule, etcdCluster }: Observed): Partial<Ar
   const own = schedule && ifKnown(schedule);
   if (own !== undefined) return own.status?.archive ?? {};
   const cluster = ifKnown(etcdCluster);
-  return cluster?.status?.backups?.archive ?? (cluster?.spec.backup?.continuous && {});
+  // It is a copy of the schedule's status, although its schema requires no field.
+  const copied = cluster?.status?.backups?.archive as ArchiveStatus | undefined;
+  return copied ?? (cluster?.spec.backup?.continuous && {});
 };
 
 /** Whether the archiver was last seen extending a restorable window. */
