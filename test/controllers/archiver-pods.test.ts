@@ -87,6 +87,26 @@ test('with a new image, the old archiver runs until the new one has caught up', 
   assert.deepEqual(h.base.events, []);
 });
 
+test('the old archiver keeps running if its replacement has a node but cannot start', async () => {
+  const h = await startArchiving();
+  h.kubelet.status = { phase: 'Pending' };
+  h.apply({ continuous: { keepFor: '1h' } });
+  await h.run(240);
+  assert.equal(h.countWrites('delete pods'), 0);
+  assert.match(h.health(), /^False BackupBlocked: the archiver's new settings do not apply: Pod backup-archiver-1/);
+});
+
+test('the old archiver keeps its buffered writes while the store is away', async () => {
+  const h = await startArchiving();
+  h.agent.problems = [{ task: 'upload', reason: 'Unreachable', message: 'timeout', forMs: 1 }];
+  h.apply({ continuous: { keepFor: '1h' } });
+  await h.run(120);
+  assert.equal(h.countWrites('delete pods'), 0);
+  h.agent.problems = [];
+  await h.run(15);
+  assert.equal(requestOf(h.pod()).keepForMs, HOUR);
+});
+
 test('the old archiver stops first if the quota has room for only one', async () => {
   const h = await startArchiving();
   rejectPods(h, QUOTA, () => h.pods().length > 0);

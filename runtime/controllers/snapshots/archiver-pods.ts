@@ -25,7 +25,7 @@ export type ArchiverPodContext = SnapshotContext &
 
 const OWNER_KIND = 'EtcdSnapshotSchedule';
 
-const createdAt = ({ metadata }: Stored<Pod>): number => milliseconds(metadata.creationTimestamp) ?? 0;
+export const createdAt = ({ metadata }: Stored<Pod>): number => milliseconds(metadata.creationTimestamp) ?? 0;
 
 /** Newest first. The label is not enough, because the controller connects to these Pods and deletes them. */
 export const listArchivers = (

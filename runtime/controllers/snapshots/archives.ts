@@ -28,6 +28,7 @@ import {
   type ArchiverPodContext,
   archiverHash,
   createArchiver,
+  createdAt,
   describePodProblem,
   findStoreNode,
   isRunning,
@@ -191,6 +192,12 @@ const observeHealth = async (scope: Scope, status: ArchiveStatus): Promise<Condi
   memory.since ??= wasLagging ? now - STARTUP_GRACE_MS : now;
   const { since, archivedUntil, rejection, heard, condition: last } = memory;
   const [newest] = pods;
+  const podProblem = rejection?.message ?? (newest && (await describePodProblem(ctx, newest, signal)));
+  const isReplacing = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length > 1;
+  const stalled = newest && {
+    message: podProblem ?? `Pod ${newest.metadata.name} has not taken over; see its log`,
+    since: createdAt(newest) + STARTUP_GRACE_MS,
+  };
   const value = archiverCondition({
     now,
     since,
@@ -199,8 +206,8 @@ const observeHealth = async (scope: Scope, status: ArchiveStatus): Promise<Condi
     serving,
     status,
     report: heard?.archiver.report,
-    podProblem: rejection?.message ?? (newest && (await describePodProblem(ctx, newest, signal))),
-    rejection,
+    podProblem,
+    rejection: rejection ?? (isReplacing ? stalled : undefined),
   });
   // An error may read differently on every attempt, and each new message costs a write.
   if (last?.value?.reason === value?.reason && isWithin(now, last?.at, PROGRESS_WRITE_MS)) return last?.value;

@@ -18,7 +18,7 @@ export type ArchiveHealthInput = {
   readonly report: ArchiverReport | undefined;
   /** Why the Pod is not created or its container is not running. */
   readonly podProblem: string | undefined;
-  /** Why the Pod with the current settings cannot be created. */
+  /** Why the Pod with the current settings cannot be created or does not take over. */
   readonly rejection: { readonly message: string; readonly since: Instant } | undefined;
 };
 

@@ -59,6 +59,16 @@ const isMisplaced = ({ exclusive, node, pinnedTo }: ObservedArchiver, storeNode:
 const missesDamage = ({ report, damaged }: ObservedArchiver, names: readonly string[]): boolean =>
   names.some((name) => !damaged.includes(name) && report?.archive?.damaged.includes(name) === false);
 
+/**
+ * A replacement that cannot start or cannot write to the store gains nothing if its predecessor stops, and the writes
+ * that the predecessor has buffered would be lost.
+ */
+const canTakeOver = (pod: ObservedArchiver, { now, pods }: ArchiversObserved): boolean => {
+  if (hasCaughtUp(pod)) return !pod.report?.problems.some(({ task }) => task === 'upload');
+  const isUnobservable = pod.state === 'running' && pods.every(({ report }) => report === undefined);
+  return (pod.node === undefined || isUnobservable) && now - pod.createdAt >= HANDOVER_MS;
+};
+
 export const planArchivers = (observed: ArchiversObserved): ArchiversDecision => {
   const { now, pods, desired } = observed;
   const isOld = ({ createdAt }: ObservedArchiver): boolean => now - createdAt >= MIN_LIFETIME_MS;
@@ -85,8 +95,7 @@ export const planArchivers = (observed: ArchiversObserved): ArchiversDecision =>
   const previous = usable.findLast((pod) => pod !== current && pod.state === 'running');
   // Without quorum, the predecessor's memory may hold the only copy of the last writes.
   const isHandedOver =
-    observed.serving &&
-    (current === undefined ? observed.overQuota : hasCaughtUp(current) || now - current.createdAt >= HANDOVER_MS);
+    observed.serving && (current === undefined ? observed.overQuota : canTakeOver(current, observed));
   // The affinity would tie a new Pod to the node that its predecessor is leaving.
   const isVolumeBusy = pods.some((pod) => pod.exclusive && !usable.includes(pod));
   return {
