@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { type Comparison, compareData } from './compare-data.ts';
 import type { Fetched } from './fetch-snapshot.ts';
+import { withRootToken } from './root-token.ts';
 import { Unrestorable } from './unrestorable.ts';
 
 export type Opened = {
@@ -114,16 +115,20 @@ export const checkOpenedData = async (promised: Fetched, options: CheckOptions):
   };
 };
 
-/** An etcd that demands a password has opened the data. */
 const isLoginFailure = (error: unknown): boolean =>
   error instanceof Unrestorable && ['AuthRequiredNotConfigured', 'AuthCredentialsRejected'].includes(error.reason);
 
-export const checkCommand = async (work: string, result: string, options: CheckOptions): Promise<Partial<Opened>> => {
+export const checkCommand = async (
+  work: string,
+  result: string,
+  url: string,
+  options: CheckOptions,
+): Promise<Opened> => {
   const path = join(work, result);
   const promised = JSON.parse(await readFile(path, 'utf8')) as Fetched;
   const opened = await checkOpenedData(promised, options).catch((error: unknown) => {
-    if (promised.loginOptional === true && isLoginFailure(error)) return {};
-    throw error;
+    if (promised.loginOptional !== true || !isLoginFailure(error)) throw error;
+    return withRootToken({ work, url }, (client) => checkOpenedData(promised, { client, roots: [] }));
   });
   await writeFile(path, JSON.stringify({ ...promised, ...opened }));
   return opened;

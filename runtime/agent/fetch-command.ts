@@ -5,6 +5,7 @@ import { RESTORE_REQUEST_ENV } from '../core/restore/seeding.ts';
 import { fetchArchive } from './archive/fetch-archive.ts';
 import { explainUnreadable, type Fetched, type FetchRequest, fetchSnapshot, loadSourceKeys } from './fetch-snapshot.ts';
 import { openStore } from './open-store.ts';
+import { writeTokenKey } from './root-token.ts';
 
 export const fetchCommand = async (
   work: string,
@@ -21,6 +22,7 @@ export const fetchCommand = async (
     const fetched = await (archive === undefined
       ? fetchSnapshot(order, store, work, keys)
       : fetchArchive(order, archive, store, work, keys));
+    if (order.loginOptional === true) await writeTokenKey(work);
     await writeFile(join(work, result), JSON.stringify(fetched));
     return fetched;
   } catch (error) {

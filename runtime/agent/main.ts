@@ -133,7 +133,7 @@ program
             createMemberClient({ url: endpoint, auth: { username, password: one } }),
           );
     try {
-      printJson({ opened: await checkCommand(work, RESULT, { client, roots }) });
+      printJson({ opened: await checkCommand(work, RESULT, endpoint, { client, roots }) });
     } finally {
       for (const one of [client, ...roots]) one.close();
     }

@@ -2,14 +2,12 @@
  * The agent's steps of a restore test; `etcdutl` and `etcd` run the others. Each step writes a {@link ProofReport} to
  * its termination message, and none writes to the store.
  */
-import { createHmac, randomBytes } from 'node:crypto';
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../api/omit-undefined.ts';
-import { createMemberClient } from '../adapters/etcd/member-client.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
-import { PROOF_REQUEST_ENV, type ProofRequest, TOKEN_KEY } from '../core/snapshots/proof-job.ts';
+import { PROOF_REQUEST_ENV, type ProofRequest } from '../core/snapshots/proof-job.ts';
 import type { ProofReport } from '../core/snapshots/proof-plan.ts';
 import type { ArchiveProofReport } from '../core/store/archive.ts';
 import { ManifestUnreadable, manifestKey, parseManifest, type SnapshotManifest } from '../core/store/manifest.ts';
@@ -22,6 +20,7 @@ import { compareData } from './compare-data.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
 import { measureSpace } from './measure-space.ts';
 import { openStore } from './open-store.ts';
+import { withRootToken, writeTokenKey } from './root-token.ts';
 import { loadKeysFor } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
 import { Unrestorable } from './unrestorable.ts';
@@ -125,7 +124,7 @@ export const fetchProof = async (order: ProofRequest, store: SnapshotStore, work
   }
   await writeFile(join(work, ARCHIVE_REPORT), JSON.stringify(await testArchive(order, manifest, store, work)));
   await writeFile(join(work, MANIFEST), JSON.stringify(manifest));
-  await writeFile(join(work, TOKEN_KEY), randomBytes(32).toString('hex'), { mode: 0o600 });
+  await writeTokenKey(work);
 };
 
 export const fetchToProve = async (work: string): Promise<undefined> => {
@@ -138,17 +137,6 @@ export const fetchToProve = async (work: string): Promise<undefined> => {
   } finally {
     store.close();
   }
-};
-
-const HOUR_S = 3_600;
-const base64url = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
-
-/** A JWT that authenticates the agent as root, signed like etcd's own. `revision` is the auth store revision. */
-const rootToken = (key: string, revision: number): string => {
-  const exp = Math.floor(Date.now() / 1_000) + HOUR_S;
-  const claims = { username: 'root', revision, exp };
-  const signed = `${base64url({ alg: 'HS256', typ: 'JWT' })}.${base64url(claims)}`;
-  return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 };
 
 const POLL_INTERVAL_MS = 300;
@@ -198,20 +186,7 @@ const compareWithManifest = async (manifest: SnapshotManifest, client: EtcdMembe
 
 export const compareRestored = async (work: string, url: string): Promise<ProofReport> => {
   const manifest = parseManifest(await readFile(join(work, MANIFEST), 'utf8'));
-  const key = await readFile(join(work, TOKEN_KEY), 'utf8');
-  // Reading data requires a token with the current auth revision. The call that returns that revision accepts a token
-  // without it.
-  const probeClient = createMemberClient({ url, token: rootToken(key, Number.MAX_SAFE_INTEGER) });
-  try {
-    await waitForLeader(probeClient);
-    const client = createMemberClient({ url, token: rootToken(key, Number(await probeClient.authRevision())) });
-    try {
-      const archive = JSON.parse(await readFile(join(work, ARCHIVE_REPORT), 'utf8')) as ArchiveResult;
-      return { ...(await compareWithManifest(manifest, client)), ...archive };
-    } finally {
-      client.close();
-    }
-  } finally {
-    probeClient.close();
-  }
+  const archive = JSON.parse(await readFile(join(work, ARCHIVE_REPORT), 'utf8')) as ArchiveResult;
+  const report = await withRootToken({ work, url }, (client) => compareWithManifest(manifest, client), waitForLeader);
+  return { ...report, ...archive };
 };

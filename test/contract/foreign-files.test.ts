@@ -139,7 +139,7 @@ for (const version of memberEtcdVersions) {
     test('needs no known root password if the login is optional, as in a recovery', async () => {
       await failsWith(seed('locked', locked, { skipHashCheck: true }), 'AuthRequiredNotConfigured');
       const report = await seed('optional', locked, { skipHashCheck: true, loginOptional: true });
-      assert.deepEqual([report?.revision, report?.opened], [0n, undefined]);
+      assert.deepEqual([report?.revision, report?.opened?.keys], [last, BigInt(KEYS)]);
     });
   });
 }

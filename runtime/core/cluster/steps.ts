@@ -348,8 +348,8 @@ export type Step =
       readonly snapshot?: string;
       readonly takenAt?: string;
       readonly sourceClusterID?: string;
-      /** Set once etcd has opened data from an archive. Comparing it with the archive requires a login. */
-      readonly archive?: { readonly compared: boolean };
+      /** Set once etcd has verified data from an archive. */
+      readonly archive?: true;
     }
   /**
    * Writes the volume and Pod names to the EtcdMember, then creates the new volume and the seed Pod that fills it. The

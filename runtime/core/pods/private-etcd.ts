@@ -39,3 +39,10 @@ export const privateEtcdCommand = ({ name, dataDirectory }: Copy, ...options: re
   `--initial-cluster=${name}=${PRIVATE_PEER}`,
   ...options,
 ];
+
+/** The file with the key that signs the agent's root token. */
+export const TOKEN_KEY = 'token.key';
+
+/** Makes etcd accept the tokens that the agent signs, so that reading the copy needs no password. */
+export const agentTokenOption = (work: string): string =>
+  `--auth-token=jwt,priv-key=${work}/${TOKEN_KEY},sign-method=HS256`;

@@ -250,7 +250,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     revision,
     snapshot,
     ...(stored === undefined ? {} : omitUndefined({ takenAt, sourceClusterID })),
-    ...(stored?.location.archive === undefined ? {} : { archive: { compared: next.opened !== undefined } }),
+    ...(stored?.location.archive === undefined ? {} : { archive: true }),
   };
 };
 

@@ -173,14 +173,10 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       };
     case 'AdvanceRecovery':
       if (step.archive !== undefined) {
-        const { compared } = step.archive;
-        const check = compared
-          ? 'verified'
-          : 'etcd opened it, but its keys were not verified because no known root password is valid for it';
         return {
-          type: compared ? 'Normal' : 'Warning',
+          type: 'Normal',
           reason: 'Recovering',
-          message: `the archived data was restored alongside the lost cluster (${describePoint(step.revision ?? '?', step.takenAt)}) and ${check}`,
+          message: `the archived data was restored alongside the lost cluster (${describePoint(step.revision ?? '?', step.takenAt)}) and verified`,
         };
       }
       return step.to === 'fencing'

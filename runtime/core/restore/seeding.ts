@@ -25,7 +25,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
-import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
+import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
 import { seedAffinity } from '../pods/scheduling.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -182,11 +182,13 @@ const fromSurvivor = (
 const verificationSteps = (
   { spec, credentials }: Pick<Seeding, 'spec'> & Partial<Pick<Seeding, 'credentials'>>,
   { agent, server }: Builders,
+  loginOptional: boolean,
 ): readonly Container[] => {
+  const options = [...quotaOption(spec), ...(loginOptional ? [agentTokenOption(WORK_DIR)] : [])];
   const copy = { name: 'opened', dataDirectory: `${WORK_DIR}/opened` };
   return [
     server('unpack', restoreCommand({ ...copy, snapshot: `${WORK_DIR}/snapshot.db` })),
-    { ...server('opened', privateEtcdCommand(copy, ...quotaOption(spec))), restartPolicy: 'Always' },
+    { ...server('opened', privateEtcdCommand(copy, ...options)), restartPolicy: 'Always' },
     {
       ...agent('check', ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR], [DATA]),
       ...(credentials === undefined ? {} : { env: formerRootLogin(credentials) }),
@@ -224,7 +226,7 @@ const fromSnapshot = (
         ...(location.archive === undefined ? fetch : withFoldMemory(fetch, of.spec)),
         env: [{ name: RESTORE_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
       },
-      ...(opened === true ? verificationSteps(of, { agent, server }) : []),
+      ...(opened === true ? verificationSteps(of, { agent, server }, loginOptional === true) : []),
     ],
     volumes: store.volumes,
   };

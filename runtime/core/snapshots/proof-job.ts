@@ -12,7 +12,7 @@ import { foldResources, helperResources, proofEtcdResources } from '../../../api
 import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
-import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
+import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { ArchiveProofRequest } from '../store/archive.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
@@ -47,12 +47,10 @@ const MOUNT = '/proof';
 const WORK_DIR = `${MOUNT}/work`;
 const RESTORED = { name: 'proof', dataDirectory: `${WORK_DIR}/restored` };
 const CLUSTER_TOKEN = '--initial-cluster-token=proof';
-/** The file with the key that signs the agent's root token. See {@link proofJob}. */
-export const TOKEN_KEY = 'token.key';
 const ETCD_COMMAND = privateEtcdCommand(
   RESTORED,
   CLUSTER_TOKEN,
-  `--auth-token=jwt,priv-key=${WORK_DIR}/${TOKEN_KEY},sign-method=HS256`,
+  agentTokenOption(WORK_DIR),
   // Disable the quota, because a database above it would look like a bad snapshot.
   '--quota-backend-bytes=-1',
   // Skip fsync for speed, because the data is discarded afterwards.
