@@ -1,10 +1,29 @@
 /** What the controller and the plugin exchange with the agent about a continuous backup. */
 import type { EtcdRestoreSpec } from './generated/etcdrestore.gen.ts';
-import type { EtcdSnapshotScheduleStatus } from './generated/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleStatus } from './generated/etcdsnapshotschedule.gen.ts';
 
 export type ArchiveTarget = NonNullable<EtcdRestoreSpec['source']['archive']>;
 export type ArchiveStatus = NonNullable<EtcdSnapshotScheduleStatus['archive']>;
 export type ArchiveWindow = NonNullable<ArchiveStatus['windows']>[number];
+
+export const DEFAULT_KEEP_FOR = '7d';
+
+/** The limit on windows and on damaged objects in a report or status. The newest are kept. */
+export const MAX_REPORTED = 16;
+
+const precedence = ({ metadata, spec }: EtcdSnapshotSchedule): string =>
+  [
+    spec.suspend === true ? 1 : 0,
+    metadata.name === spec.clusterRef.name ? 0 : 1,
+    metadata.creationTimestamp,
+    metadata.name,
+  ].join(' ');
+
+/** Chooses among one cluster's schedules: one that is not suspended, then the one from `spec.backup`, then the oldest. */
+export const findContinuousSchedule = (schedules: readonly EtcdSnapshotSchedule[]): EtcdSnapshotSchedule | undefined =>
+  schedules
+    .filter(({ spec }) => spec.continuous !== undefined)
+    .toSorted((a, b) => (precedence(a) < precedence(b) ? -1 : 1))[0];
 
 export type HistoryQuery = {
   readonly clusterID: string;

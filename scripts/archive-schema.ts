@@ -1,4 +1,6 @@
 /** The schemas of continuous backup that several definitions share. `npm run generate` writes them below their markers. */
+
+import { DEFAULT_KEEP_FOR, MAX_REPORTED } from '../api/archive.ts';
 import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
@@ -20,7 +22,7 @@ const spec: Schema = {
       type: 'string',
       maxLength: 20,
       pattern: '^[1-9][0-9]{0,5}(m|h|d)$',
-      description: 'How far back a restore must be possible, in minutes, hours or days. Defaults to 7d.',
+      description: `How far back a restore must be possible, in minutes, hours or days. Defaults to ${DEFAULT_KEEP_FOR}.`,
     },
   },
 };
@@ -41,7 +43,7 @@ const status: Schema = {
     },
     windows: {
       type: 'array',
-      maxItems: 16,
+      maxItems: MAX_REPORTED,
       description: 'The newest restorable windows, oldest first. Anything between two windows is a gap.',
       items: {
         type: 'object',
@@ -78,7 +80,7 @@ const status: Schema = {
     },
     damaged: {
       type: 'array',
-      maxItems: 16,
+      maxItems: MAX_REPORTED,
       description: 'Objects of the archive that failed verification. The windows do not rely on them.',
       items: { type: 'string', description: 'File name of the object.' },
     },

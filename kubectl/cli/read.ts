@@ -3,6 +3,7 @@
  * needs it.
  */
 import type { Event } from 'kubernetes-types/core/v1.js';
+import { findContinuousSchedule } from '../../api/archive.ts';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
   isKubeError,
@@ -14,7 +15,6 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
-import { findContinuousSchedule } from '../cluster/archive.ts';
 import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
@@ -165,7 +165,9 @@ export const readCluster = async (
     pods,
     snapshots: filterByCluster(name, snapshots),
     restores: filterByCluster(name, restores),
-    schedule: schedules.known ? known(findContinuousSchedule(name, schedules.value)) : schedules,
+    schedule: schedules.known
+      ? known(findContinuousSchedule(schedules.value.filter(({ spec }) => spec.clusterRef.name === name)))
+      : schedules,
   };
 };
 

@@ -2,20 +2,10 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
-import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 export const ARCHIVE_GUIDE = 'docs/guides/continuous-backup.md';
-
-/** As in the controller, the schedule from `spec.backup` wins. The API server lists the others by name. */
-export const findContinuousSchedule = (
-  cluster: string,
-  schedules: readonly EtcdSnapshotSchedule[],
-): EtcdSnapshotSchedule | undefined => {
-  const own = schedules.filter(({ spec }) => spec.clusterRef.name === cluster && spec.continuous !== undefined);
-  return own.find(({ metadata }) => metadata.name === cluster) ?? own[0];
-};
 
 type Observed = Pick<ObservedCluster, 'schedule' | 'etcdCluster'>;
 

@@ -1,5 +1,6 @@
 /** What an edit means for point-in-time recovery. */
 import { parseAgeMs } from '../../api/age.ts';
+import { DEFAULT_KEEP_FOR } from '../../api/archive.ts';
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 
@@ -20,7 +21,7 @@ export const archiveRemarks = (current: Backup, desired: Backup): string[] => {
   if (after === undefined) return ['continuous backup stops. The archive stays in the store until you delete it'];
   if (!equalJson(address(current), address(desired)))
     return ['continuous backup moves to the new destination. The existing archive is neither copied nor deleted'];
-  const [kept, keeps] = [before, after].map(({ keepFor = '7d' }) => keepFor);
+  const [kept, keeps] = [before, after].map(({ keepFor = DEFAULT_KEEP_FOR }) => keepFor);
   return (parseAgeMs(keeps) ?? 0) < (parseAgeMs(kept) ?? 0)
     ? [`archived data that is older than ${keeps} is permanently deleted`]
     : [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MAX_REPORTED } from '../../../api/archive.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
-import { MAX_REPORTED } from '../../../runtime/core/store/archive.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { archivedCluster, json, minute, RESTORED, WINDOWS } from '../archive.fixture.ts';
 import { type FakeApi, forbidding, NOW, runAs } from '../user.fixture.ts';

@@ -1,14 +1,11 @@
 /** Compares the target of a point-in-time recovery with what is known about the archive. */
-import type { ArchiveTarget, ArchiveWindow } from '../../../api/archive.ts';
+import { type ArchiveTarget, type ArchiveWindow, MAX_REPORTED } from '../../../api/archive.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { Refusal } from '../../advice/progress.ts';
 import { ARCHIVE_GUIDE, earlierHistories, isRevision, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { ago, since } from '../../util/terminal.ts';
-
-/** The `maxItems` of `status.archive.windows`. A full list may omit older windows. */
-const MAX_WINDOWS = 16;
 
 export const describeTarget = ({ time, revision, clusterID }: ArchiveTarget): string =>
   `${time ?? (revision === undefined ? 'the last archived revision' : `revision ${revision}`)}${clusterID === undefined ? '' : ` of cluster ID ${clusterID}`}`;
@@ -99,7 +96,8 @@ export const findTargetBlocker = (
       ...nearest('first state after the gap', next.from, next.fromRevision),
     ];
   }
-  if (windows.length >= MAX_WINDOWS) return undefined;
+  // A full list may omit older windows.
+  if (windows.length >= MAX_REPORTED) return undefined;
   return [
     `${refused}, which is before the oldest restorable window.`,
     ...nearest('oldest state', next.from, next.fromRevision),

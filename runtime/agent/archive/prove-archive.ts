@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { MAX_REPORTED } from '../../../api/archive.ts';
 import { type ArchiveObject, isSegment } from '../../core/archive/layout.ts';
 import {
   describeMissing,
@@ -16,7 +17,7 @@ import {
   type RevisionRange,
   withoutReplaced,
 } from '../../core/archive/windows.ts';
-import { type ArchiveProofReport, type ArchiveProofRequest, MAX_REPORTED } from '../../core/store/archive.ts';
+import type { ArchiveProofReport, ArchiveProofRequest } from '../../core/store/archive.ts';
 import { BoltReader } from '../bbolt/reader.ts';
 import { DatabaseDamaged } from '../verified-database.ts';
 import { type ArchiveStore, isUnreadable, ObjectUnusable } from './archive-store.ts';

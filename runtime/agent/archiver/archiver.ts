@@ -2,9 +2,11 @@
  * The archiver of one cluster. It has no state outside the store and needs no lock: a revision is the same whoever
  * stores it, so two archivers only produce overlapping segments.
  */
+
+import { MAX_REPORTED } from '../../../api/archive.ts';
 import { isSegment, lastRevision } from '../../core/archive/layout.ts';
 import { findHead, findWindows, formatTime, toArchiveWindow } from '../../core/archive/windows.ts';
-import { type ArchiverReport, type ArchiverRequest, MAX_REPORTED } from '../../core/store/archive.ts';
+import type { ArchiverReport, ArchiverRequest } from '../../core/store/archive.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
 import { ArchiveStore, isUnreadable } from '../archive/archive-store.ts';

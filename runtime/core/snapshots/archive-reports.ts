@@ -2,7 +2,7 @@
  * Validates what agents report about an archive. A tenant controls their Pods, and a value that the API server rejects
  * would block every later update of the status.
  */
-import type { ArchiveWindow } from '../../../api/archive.ts';
+import { type ArchiveWindow, MAX_REPORTED } from '../../../api/archive.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { plainText } from '../../../api/plain-text.ts';
 import {
@@ -10,7 +10,6 @@ import {
   type ArchiveProofReport,
   type ArchiverProblem,
   type ArchiverReport,
-  MAX_REPORTED,
 } from '../store/archive.ts';
 
 type Reader<T> = (value: unknown) => T;

@@ -1,12 +1,11 @@
 /** Derives the settings of a schedule's archive, and whether its archiver should run. */
 import { parseAgeMs } from '../../../api/age.ts';
+import { DEFAULT_KEEP_FOR, findContinuousSchedule } from '../../../api/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { type ArchiverRequest, archiveLocation } from '../store/archive.ts';
 import type { StoreFields, StoreLocation } from '../store/location.ts';
 import { locationName, readLocation } from '../store/stores.ts';
-
-const DEFAULT_KEEP_MS = 7 * 86_400_000;
 
 /** An EtcdSnapshotSchedule or an EtcdSnapshot. */
 type WithDestination = {
@@ -34,10 +33,6 @@ export type ArchiveSettings = ArchiveDirectory &
     readonly disabled: ConditionValue | undefined;
   };
 
-/** The schedule from `spec.backup` comes first, because restores and recoveries read its status. */
-const precedence = ({ metadata, spec }: EtcdSnapshotSchedule): string =>
-  `${metadata.name === spec.clusterRef.name ? 0 : 1} ${metadata.creationTimestamp} ${metadata.name}`;
-
 /**
  * Returns undefined without continuous backup. Of the cluster's `schedules` that name the same archive, only one runs
  * an archiver. It applies the longest `keepFor`, so that it deletes nothing that another is meant to keep.
@@ -50,18 +45,23 @@ export const archiveSettings = (
   const directory = archiveDirectory(schedule);
   if (continuous === undefined || directory === undefined) return undefined;
   const sharing = schedules.filter((one) => one.spec.continuous !== undefined && isSameArchive(one, schedule));
-  const writer = sharing.find((one) => one.spec.suspend !== true && precedence(one) < precedence(schedule));
-  const conflict: ConditionValue | undefined = writer && {
-    status: 'False',
-    reason: 'BackupBlocked',
-    message: `EtcdSnapshotSchedule ${writer.metadata.name} already archives to ${directory.uri}; remove spec.continuous or use another destination`,
-  };
+  const writer = findContinuousSchedule(sharing) ?? schedule;
+  const conflict: ConditionValue | undefined =
+    writer.metadata.name === schedule.metadata.name
+      ? undefined
+      : {
+          status: 'False',
+          reason: 'BackupBlocked',
+          message: `EtcdSnapshotSchedule ${writer.metadata.name} already archives to ${directory.uri}; remove spec.continuous or use another destination`,
+        };
   const { flushInterval = '1s' } = continuous;
   return {
     ...directory,
     flushIntervalMs: Number.parseInt(flushInterval, 10) * (flushInterval.endsWith('ms') ? 1 : 1_000),
     keepForMs: Math.max(
-      ...[schedule, ...sharing].map(({ spec }) => parseAgeMs(spec.continuous?.keepFor) ?? DEFAULT_KEEP_MS),
+      ...[schedule, ...sharing].map(
+        ({ spec }) => parseAgeMs(spec.continuous?.keepFor ?? DEFAULT_KEEP_FOR) ?? Number.MAX_SAFE_INTEGER,
+      ),
     ),
     disabled:
       suspend === true

@@ -1,10 +1,9 @@
 /** Computes `status.archive` from the archiver's report and the restore tests, and decides when it is worth a write. */
-import type { ArchiveStatus } from '../../../api/archive.ts';
+import { type ArchiveStatus, MAX_REPORTED } from '../../../api/archive.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Instant } from '../cluster/fact.ts';
-import { MAX_REPORTED } from '../store/archive.ts';
 import type { ObservedArchiver } from './archiver-plan.ts';
 
 /** The last restorable revision before each gap, which stays the same when a base snapshot closes the gap. */

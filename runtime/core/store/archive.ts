@@ -52,9 +52,6 @@ export type ArchiverProblem = {
   readonly forMs: number;
 };
 
-/** The limit on windows and on damaged objects in a report. The newest are kept. */
-export const MAX_REPORTED = 16;
-
 /** The archiver's response to `GET /status`. */
 export type ArchiverReport = {
   readonly clusterID: string;

@@ -1,5 +1,5 @@
 /** Resolves and identifies the source of a restore or recovery: a stored snapshot, or a target in an archive. */
-import type { ArchiveStatus, ArchiveTarget } from '../../../api/archive.ts';
+import { type ArchiveStatus, type ArchiveTarget, findContinuousSchedule } from '../../../api/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { archiveLocation } from './archive.ts';
@@ -13,19 +13,8 @@ export type OwnArchive = {
   readonly status?: ArchiveStatus;
 };
 
-/** Schedules that are not suspended sort first. Among them, the one from `spec.backup` leads, and then the oldest. */
-const archivePrecedence = ({ metadata, spec }: EtcdSnapshotSchedule): string =>
-  [
-    spec.suspend === true ? 1 : 0,
-    metadata.name === spec.clusterRef.name ? 0 : 1,
-    metadata.creationTimestamp,
-    metadata.name,
-  ].join(' ');
-
 export const findOwnArchive = (schedules: readonly EtcdSnapshotSchedule[]): OwnArchive | undefined => {
-  const [schedule] = schedules
-    .filter(({ spec }) => spec.continuous !== undefined)
-    .toSorted((a, b) => (archivePrecedence(a) < archivePrecedence(b) ? -1 : 1));
+  const schedule = findContinuousSchedule(schedules);
   if (schedule === undefined) return undefined;
   const { metadata, spec, status } = schedule;
   const destination = readLocation(spec.destination);
