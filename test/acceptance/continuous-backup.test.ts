@@ -13,7 +13,6 @@ import {
   etcdCluster,
   getCluster,
   getQuorum,
-  inMemory,
   podsOf,
   ready,
   uidsOf,
@@ -21,7 +20,7 @@ import {
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
 import { killPods } from '../e2e/kill-pods.ts';
-import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { allKinds, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 import { secureEtcdctl } from '../e2e/secure-client.ts';
 import { authSpec, keySecret, rootSecret } from '../e2e/secured-cluster.ts';
 import { restoreOf, waitForRestore } from '../e2e/snapshots.ts';
@@ -67,7 +66,7 @@ test(
     const bucket = await ensureBucket(ns.cluster, 'continuous');
     const encryption = { keySecretRef: { name: 'keys' } };
     const secured = { tls: issuedBy('company', 'company'), auth: authSpec };
-    const backup = { schedule: '0 0 1 1 *', continuous: {}, destination: { s3: bucket.location, encryption } };
+    const backup = { schedule: '* * * * *', proof: { every: 1 }, continuous: {}, destination: { s3: bucket.location, encryption } };
     const user = {
       apiVersion: API_VERSION,
       kind: 'EtcdUser',
@@ -163,7 +162,7 @@ test(
       archive: { latest: true, clusterID: firstID },
     };
     await ns.apply(
-      etcdCluster('copy', { ...secured, replicas: 1, storage: inMemory, bootstrap: { restore: { source } } }),
+      etcdCluster('copy', { ...secured, replicas: 1, bootstrap: { restore: { source } } }),
     );
     await ready(ns, 'copy', LONG);
     const asRoot = { ca: 'copy-server-tls', certificate: 'copy-consumer-in-use', rootSecret: 'root' };
@@ -193,6 +192,9 @@ test(
     await waitUntilHealthy();
     assert.equal((await waitUntilArchived(ns)).windows.length, 1, 'a new Pod, password and CA leave no gap');
     console.log(await ns.kubectl(['logs', (await archiverPod(ns)).metadata.name]));
+    const proofs = (await ns.list(allKinds.etcdsnapshots)).flatMap(({ status }) => status?.proof?.archive ?? []);
+    console.log(proofs.map(({ message }) => message).join('\n'));
+    assert.deepEqual(new Set(proofs.map(({ result }) => result).filter((one) => one !== 'NotCompared')), new Set(['Equal']));
     await terminal.type('kubectl etcd status demo', /archive/i);
   }),
 );
