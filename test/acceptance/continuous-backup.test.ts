@@ -7,16 +7,7 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import { archiverPod, waitUntilArchived } from '../e2e/archive.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
-import {
-  condition,
-  edit,
-  etcdCluster,
-  getCluster,
-  getQuorum,
-  podsOf,
-  ready,
-  uidsOf,
-} from '../e2e/etcd-cluster.ts';
+import { condition, edit, etcdCluster, getCluster, getQuorum, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
 import { killPods } from '../e2e/kill-pods.ts';
@@ -66,7 +57,12 @@ test(
     const bucket = await ensureBucket(ns.cluster, 'continuous');
     const encryption = { keySecretRef: { name: 'keys' } };
     const secured = { tls: issuedBy('company', 'company'), auth: authSpec };
-    const backup = { schedule: '* * * * *', proof: { every: 1 }, continuous: {}, destination: { s3: bucket.location, encryption } };
+    const backup = {
+      schedule: '* * * * *',
+      proof: { every: 1 },
+      continuous: {},
+      destination: { s3: bucket.location, encryption },
+    };
     const user = {
       apiVersion: API_VERSION,
       kind: 'EtcdUser',
@@ -161,9 +157,7 @@ test(
       encryption,
       archive: { latest: true, clusterID: firstID },
     };
-    await ns.apply(
-      etcdCluster('copy', { ...secured, replicas: 1, bootstrap: { restore: { source } } }),
-    );
+    await ns.apply(etcdCluster('copy', { ...secured, replicas: 1, bootstrap: { restore: { source } } }));
     await ready(ns, 'copy', LONG);
     const asRoot = { ca: 'copy-server-tls', certificate: 'copy-consumer-in-use', rootSecret: 'root' };
     const { text } = await secureEtcdctl(
@@ -194,7 +188,10 @@ test(
     console.log(await ns.kubectl(['logs', (await archiverPod(ns)).metadata.name]));
     const proofs = (await ns.list(allKinds.etcdsnapshots)).flatMap(({ status }) => status?.proof?.archive ?? []);
     console.log(proofs.map(({ message }) => message).join('\n'));
-    assert.deepEqual(new Set(proofs.map(({ result }) => result).filter((one) => one !== 'NotCompared')), new Set(['Equal']));
+    assert.deepEqual(
+      new Set(proofs.map(({ result }) => result).filter((one) => one !== 'NotCompared')),
+      new Set(['Equal']),
+    );
     await terminal.type('kubectl etcd status demo', /archive/i);
   }),
 );

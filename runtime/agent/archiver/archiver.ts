@@ -18,6 +18,7 @@ import { Follower } from './follower.ts';
 import { LogWriter } from './log-writer.ts';
 import { createMaintenanceTask } from './maintenance.ts';
 import { type MemberAccess, Members } from './members.ts';
+import { ReadBatching } from './read-batching.ts';
 
 export type ArchiverTools = MemberAccess & {
   readonly store: SnapshotStore;
@@ -109,7 +110,16 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
   const archive = new ArchiveStore(tools.store, request.location, clusterID);
   const catalog = new Catalog(archive, request.damaged);
   const members = new Members(request, tools);
-  const ctx: ArchiverContext = { request, catalog, members, problems: new Problems(clock, log), clock, log, signal };
+  const ctx: ArchiverContext = {
+    request,
+    catalog,
+    members,
+    problems: new Problems(clock, log),
+    batching: new ReadBatching(clock),
+    clock,
+    log,
+    signal,
+  };
   let writer: LogWriter | undefined;
 
   const run = async (): Promise<void> => {

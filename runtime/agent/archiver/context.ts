@@ -4,6 +4,7 @@ import type { ArchiverProblem, ArchiverRequest } from '../../core/store/archive.
 import { type Clock, sleep } from '../../ports/clock.ts';
 import type { Catalog } from './catalog.ts';
 import type { Members } from './members.ts';
+import type { ReadBatching } from './read-batching.ts';
 
 export type Log = (message: string, fields?: object) => void;
 
@@ -12,6 +13,7 @@ export type ArchiverContext = {
   readonly catalog: Catalog;
   readonly members: Members;
   readonly problems: Problems;
+  readonly batching: ReadBatching;
   readonly clock: Clock;
   readonly log: Log;
   /** Aborted when the archiver is told to stop. */
@@ -60,12 +62,12 @@ export class Problems {
 
 /** Runs one attempt of a task and records its outcome. Returns whether it succeeded. */
 export const attempt = async (
-  { problems }: ArchiverContext,
+  { problems, batching }: ArchiverContext,
   task: Task,
   work: () => Promise<void>,
 ): Promise<boolean> => {
   try {
-    await work();
+    await batching.suspendDuring(work);
     problems.clear(task);
     return true;
   } catch (error) {

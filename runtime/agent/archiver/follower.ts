@@ -138,6 +138,7 @@ export class Follower {
     }
     if (writer.isFull) throw new Error('the watch is paused until the store has accepted the buffered log');
     writer.appendRevision(events);
+    this.#ctx.batching.onRevision();
     this.#headEvents = events;
     this.#waitingSince = undefined;
     for (const id of leases) this.#logLease(id);

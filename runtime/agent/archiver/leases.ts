@@ -11,7 +11,7 @@ const RETRY_MS = 250;
 
 /** Returns the function that is called for each use of a lease. */
 export const createLeaseLogger = (
-  { members, clock, signal }: ArchiverContext,
+  { members, batching, clock, signal }: ArchiverContext,
   writer: LogWriter,
 ): ((id: bigint) => void) => {
   const known = new Set<bigint>();
@@ -48,6 +48,6 @@ export const createLeaseLogger = (
     if (known.has(id) || waiting.size >= MAX_LEASES) return;
     known.add(id);
     waiting.add(id);
-    if (workers < CONCURRENT_LOOKUPS) void work();
+    if (workers < CONCURRENT_LOOKUPS) void batching.suspendDuring(work);
   };
 };

@@ -9,7 +9,7 @@ import { BLOCK_BYTES, type Block, compressBlock, decompressBlock } from '../arch
 import { readManifest } from '../take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 
-type Context = Omit<ArchiverContext, 'members' | 'problems'>;
+type Context = Omit<ArchiverContext, 'members' | 'problems' | 'batching'>;
 
 /** After this long, an unfinished upload is not one that another archiver is still working on. */
 const ABANDONED_MS = 4 * 3_600_000;
