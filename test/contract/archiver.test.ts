@@ -120,7 +120,9 @@ describe('the archiver', { concurrency: 3 }, () => {
       await rm(member.dataDirectory, { recursive: true });
       await rename(lab.bench.path('copy'), member.dataDirectory);
     });
-    const archiver = await lab.startArchiver();
+    // This makes a base snapshot due.
+    const settings = { keepForMs: 1_000 };
+    let archiver = await lab.startArchiver(settings);
     const diverged = (pattern: RegExp) =>
       archiver.until(({ problems }) =>
         problems.some((one) => one.reason === 'ArchiveDiverged' && pattern.test(one.message)),
@@ -129,5 +131,31 @@ describe('the archiver', { concurrency: 3 }, () => {
     await member.client.put('a', 'other');
     await member.client.put('b', 'other');
     assert.equal((await diverged(/differs/)).archive?.archivedRevision, '2');
+
+    await archiver.stop();
+    await member.client.compact(await member.client.put('c', 'other'));
+    archiver = await lab.startArchiver(settings);
+    await archiver.until(({ problems }) => problems.some(({ forMs }) => forMs > 3_000));
+    await diverged(/another history/);
+    await using restored = await lab.restore({ latest: true });
+    assert.equal(String((await restored.client.get('a'))?.value), 'original');
+  });
+
+  test('stores the TTL of a lease that its predecessor had no time for', async () => {
+    await using lab = await openArchiveLab({ version });
+    const { kv, leaseClient } = lab.first.etcd3;
+    const earlier = await lab.startArchiver({ flushIntervalMs: 3_000 });
+    await earlier.reaches(1);
+    // After a quiet interval, the revision is stored at once and the TTL an interval later.
+    await pause(3_000);
+    const { ID } = await leaseClient.leaseGrant({ TTL: 86_400 });
+    await earlier.reaches((await kv.put({ key: Buffer.from('a'), lease: ID })).header.revision);
+    await earlier.stop();
+    await lab.startArchiver();
+    await eventually(async () => {
+      await pause(2_000);
+      await using restored = await lab.restore({ latest: true });
+      assert.equal((await restored.etcd3.leaseClient.leaseTimeToLive({ ID })).grantedTTL, '86400');
+    }, 90_000);
   });
 });

@@ -67,6 +67,7 @@ const REPORTS: readonly [Partial<ArchiverHarness['agent']>, RegExp][] = [
   [{ archive: { needsBase: true, windows: [] }, problems: problem('base', 40_000) }, /^False ArchiveMaintenanceFailed/],
   [{ archive: { lagMs: 9_000 }, problems: problem('upload', 9_000) }, /^True/],
   [{ archive: { lagMs: 40_000 }, problems: problem('upload', 40_000) }, /^False ArchiveLagging: .*the store: no$/],
+  [{ problems: problem('upload', 40_000) }, /^False ArchiveLagging: new writes/],
   [{ archive: { needsBase: true } }, /^False ArchiveGap: revisions after 7/],
   [{ problems: problem('watch', 0, 'ArchiveDiverged') }, /^False ArchiveDiverged: no$/],
   [{ problems: problem('maintenance', 60_000) }, /^True/],

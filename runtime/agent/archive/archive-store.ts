@@ -12,7 +12,7 @@ import {
 } from '../../core/archive/layout.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
-import { keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
+import { fileNameOf, keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
 import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption.ts';
@@ -39,13 +39,16 @@ export type Listing = {
   readonly objects: readonly ArchiveObject[];
   /** Base snapshots that lack their database or manifest. */
   readonly incomplete: readonly Base[];
+  /** The names of base snapshots that failed a restore test. Their checksums may well be valid. */
+  readonly rejected: readonly string[];
 };
 
+const REJECTED = '.rejected';
 const MAX_OBJECTS = 1_000_000;
 const MAX_CLUSTER_IDS = 1_000;
 /** If the store refuses deletions, replaced segments pile up. A listing omits those beyond this number. */
 const MAX_REPLACED = 10_000;
-const CONCURRENT_READS = 6;
+const CONCURRENT_READS = 4;
 
 /** The location's key as a prefix. */
 const rootOf = (location: StoreLocation): string => `${(storeOf(location).key ?? '').replace(/^\/+|\/+$/g, '')}/`;
@@ -105,27 +108,36 @@ export class ArchiveStore {
     return `${this.prefix}${objectPath(object)}`;
   }
 
-  async list(): Promise<Listing> {
-    const segments: Segment[] = [];
+  /** @param known objects by name, which are reused to save memory */
+  async list(known?: ReadonlyMap<string, ArchiveObject>): Promise<Listing> {
+    const rejected: string[] = [];
+    const segments: ArchiveObject[] = [];
     const databases = new Map<string, Base>();
     const manifests = new Map<string, Base>();
     let pack: Segment | undefined;
     let replaced = 0;
     for await (const { key, sizeBytes } of this.store.list(this.prefix)) {
+      if (key.endsWith(REJECTED) && rejected.length < MAX_OBJECTS)
+        rejected.push(fileNameOf(key).slice(0, -REJECTED.length));
       const described = keyOfManifest(key);
       const object = parseObjectPath((described ?? key).slice(this.prefix.length), Number(sizeBytes));
       if (object === undefined) continue;
       if (isBase(object)) (described === undefined ? databases : manifests).set(object.name, object);
       else if (described === undefined) {
         if (object.kind === 'pack') pack = object;
-        if (pack === undefined || !replaces(pack, object) || ++replaced <= MAX_REPLACED) segments.push(object);
+        if (pack === undefined || !replaces(pack, object) || ++replaced <= MAX_REPLACED)
+          segments.push(known?.get(object.name) ?? object);
       }
       if (segments.length + databases.size + manifests.size > MAX_OBJECTS)
         throw new Unrestorable('ArchiveDamaged', `${this.uri} has more than ${MAX_OBJECTS} objects`);
     }
     const bases = [...new Map([...manifests, ...databases]).values()];
     const isComplete = ({ name }: Base): boolean => databases.has(name) && manifests.has(name);
-    return { objects: [...bases.filter(isComplete), ...segments], incomplete: bases.filter((one) => !isComplete(one)) };
+    return {
+      objects: [...bases.filter(isComplete), ...segments],
+      incomplete: bases.filter((one) => !isComplete(one)),
+      rejected,
+    };
   }
 
   async writeSegment(range: Omit<Segment, 'name' | 'sizeBytes'>, blocks: readonly Block[]): Promise<Segment> {
@@ -154,13 +166,26 @@ export class ArchiveStore {
     }
   }
 
-  /** Reads the segments in the given order, and the records of each from last to first. Throws as `readBlocks` does. */
-  async scan(segments: readonly Segment[], visit: (record: LogRecord) => void): Promise<void> {
-    const downloads: AsyncIterable<[Segment, Block[]]> = Readable.from(segments).map(
-      async (segment: Segment) => [segment, await this.readBlocks(segment)],
+  /**
+   * Reads the segments in the given order, and the records of each from last to first. Throws as `readBlocks` does.
+   * @param skip if given, gets the error for each segment that the keys do not fit. When encryption is turned on or
+   * off, two archivers briefly store the same revisions in both ways.
+   */
+  async scan(
+    segments: readonly Segment[],
+    visit: (record: LogRecord) => void,
+    skip?: (error: Unrestorable) => void,
+  ): Promise<void> {
+    const onError = (error: unknown): undefined => {
+      if (skip === undefined || !(error instanceof Unrestorable)) throw error;
+      skip(error);
+    };
+    const downloads: AsyncIterable<[Segment, Block[] | undefined]> = Readable.from(segments).map(
+      async (segment: Segment) => [segment, await this.readBlocks(segment).catch(onError)],
       { concurrency: CONCURRENT_READS },
     );
     for await (const [segment, blocks] of downloads) {
+      if (blocks === undefined) continue;
       try {
         forEachRecordBackwards(segment, blocks, visit);
       } catch (error) {
@@ -169,9 +194,16 @@ export class ArchiveStore {
     }
   }
 
+  /** The key of the marker that keeps restores from using a base snapshot. */
+  rejectionKey(base: ArchiveObject): string {
+    return `${this.key(base)}${REJECTED}`;
+  }
+
   async remove(object: ArchiveObject): Promise<void> {
     await this.store.remove(this.key(object));
-    if (isBase(object)) await this.store.remove(manifestKey(this.key(object)));
+    if (!isBase(object)) return;
+    await this.store.remove(this.rejectionKey(object));
+    await this.store.remove(manifestKey(this.key(object)));
   }
 
   #explain(segment: Segment, error: unknown): unknown {

@@ -1,5 +1,5 @@
 /** Builds archives without etcd. The contract tests show that real ones look the same. */
-import { hash } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { baseName } from '../../core/archive/layout.ts';
 import { manifestKey, manifestText } from '../../core/store/manifest.ts';
 import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
+import { parseSnapshotKey, type SnapshotKeys } from '../snapshot-keys.ts';
 import { ArchiveStore } from './archive-store.ts';
 import { BUCKETS, isTombstone, rowKey } from './etcd-schema.ts';
 import { fetchArchive } from './fetch-archive.ts';
@@ -52,6 +53,11 @@ export const revisionRecord = (
 };
 
 export const mark = (revision: number, seconds: number): LogRecord => ({ type: 'mark', revision, time: at(seconds) });
+
+export const randomKeys = (): SnapshotKeys => {
+  const current = parseSnapshotKey('key', randomBytes(32).toString('base64'));
+  return { current, ids: [current.id], find: () => current };
+};
 
 export const toBlock = (records: readonly LogRecord[]) => {
   const builder = new BlockBuilder();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { copyFile, rm, truncate } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { fc } from '../../../test/property.ts';
-import { at, iso, keysAt, mark, openArchiveFixture, revisionRecord } from './archive.fixture.ts';
+import { at, iso, keysAt, mark, openArchiveFixture, randomKeys, revisionRecord } from './archive.fixture.ts';
 import { leaseEntry, rowKey } from './etcd-schema.ts';
 
 describe('a restore from an archive', () => {
@@ -48,7 +48,7 @@ describe('a restore from an archive', () => {
     await assert.rejects(f.restore({ latest: true }), /Unavailable: .* has no base snapshot/);
     await f.addBase(3);
     await f.addSegment(10, 15, { starts: true });
-    assert.equal((await f.restore({ latest: true })).revision, '5', 'the log after the gap has no base snapshot yet');
+    await assert.rejects(f.restore({ latest: true }), /Unavailable: revision 15 .* possible target is revision 5 /);
     await f.addBase(12);
     for (const [position, nearest] of [
       [2, /Unavailable: .* earliest possible target is revision 3 /],
@@ -111,6 +111,19 @@ describe('a restore from an archive', () => {
       /another history, set archive.clusterID to "a1"/,
     );
     assert.equal((await f.restore({ time: iso(3) })).clusterID, 'a1');
+  });
+
+  test('ignores segments with another encryption setting, unless it needs them', async () => {
+    await using f = await openArchiveFixture();
+    await f.addBase(1);
+    await f.addSegment(1, 4);
+    await f.addSegment(4, 8);
+    f.archive.keys = randomKeys();
+    await f.addSegment(2, 6);
+    await f.addSegment(6, 10);
+    assert.deepEqual((await f.restore({ time: iso(7) })).keys, keysAt(7));
+    for (const target of [{ latest: true }, { time: iso(9) }])
+      await assert.rejects(f.restore(target), /SnapshotKeyMissing/);
   });
 
   test('refuses an untested storage version', async () => {

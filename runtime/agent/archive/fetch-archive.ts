@@ -172,7 +172,7 @@ export const fetchArchive = async (
   let target: Target | undefined;
   // A pack, the segments that it replaced or an older base snapshot may stand in for an unusable object.
   for (;;) {
-    const { objects } = await archive.list();
+    const { objects, rejected } = await archive.list();
     // `latest` is resolved once, so that damage at the end of the log is reported instead of skipped.
     target ??= toTarget(wanted, objects);
     const usable = objects.filter(({ name }) => !unusable.some(({ object }) => object.name === name));
@@ -180,6 +180,13 @@ export const fetchArchive = async (
     if (target === undefined || chain === undefined)
       throw await explainRefusal(archive, wanted, target, usable, unusable);
     try {
+      if (rejected.includes(chain.base.name)) {
+        const marker = store.uri(archive.rejectionKey(chain.base));
+        throw new ObjectUnusable(
+          chain.base,
+          `a base snapshot failed a restore test (to use it anyway, delete ${marker})`,
+        );
+      }
       const fetched = await buildSnapshot(archive, chain, target, { work, version });
       return { ...fetched, ...(loginOptional === true ? { loginOptional } : {}) };
     } catch (error) {

@@ -22,6 +22,7 @@ import {
   rowRevision,
 } from './etcd-schema.ts';
 import { KeySet } from './key-set.ts';
+import type { LogRecord } from './records.ts';
 
 export type FoldInput = Chain & {
   readonly archive: ArchiveStore;
@@ -67,7 +68,7 @@ export const scanChain = async (input: FoldInput, visit: VisitRow): Promise<Scan
   const ttls = new Map<bigint, number>();
   let { time } = base;
   let next = revision;
-  await archive.scan(segments, (record) => {
+  const visitRecord = (record: LogRecord): void => {
     if (record.type === 'lease' && !ttls.has(record.id)) ttls.set(record.id, record.ttl);
     // Overlapping segments repeat revisions.
     if (record.type !== 'revision' || record.revision !== next || next === base.revision) return;
@@ -81,8 +82,10 @@ export const scanChain = async (input: FoldInput, visit: VisitRow): Promise<Scan
       visit({ key: rowKey(next, index, deleted), value }, kv);
     });
     next -= 1;
-  });
-  if (next !== base.revision) throw new Error(`the log of ${archive.uri} lacks revision ${next}`);
+  };
+  const skipped: Error[] = [];
+  await archive.scan(segments, visitRecord, (error) => skipped.push(error));
+  if (next !== base.revision) throw skipped[0] ?? new Error(`the log of ${archive.uri} lacks revision ${next}`);
   scanDatabase(database, base.revision, visit, seen);
   return { time, ttls };
 };

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { copyFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { assertRejectsCleanly, mutationsOf } from '../../../test/mutations.ts';
 import { fc } from '../../../test/property.ts';
 import { forEachEventBackwards } from '../../adapters/etcd/key-values.ts';
 import { splitByRevision } from '../../adapters/etcd/watch-client.ts';
-import { parseSnapshotKey } from '../snapshot-keys.ts';
 import { Unrestorable } from '../unrestorable.ts';
-import { mark, openArchiveFixture, revisionRecord, toBlock } from './archive.fixture.ts';
+import { mark, openArchiveFixture, randomKeys, revisionRecord, toBlock } from './archive.fixture.ts';
 import { type Block, compressBlock, decompressBlock, type LogRecord } from './records.ts';
 import { decodeSegment, encodeSegment, forEachRecordBackwards } from './segment.ts';
 
@@ -55,8 +54,7 @@ describe('a segment', () => {
   test('that is encrypted needs its key, and cannot be replaced by another or by a plaintext one', async () => {
     await using f = await openArchiveFixture();
     const plain = await f.addSegment(1, 2);
-    const current = parseSnapshotKey('key', randomBytes(32).toString('base64'));
-    f.archive.keys = { current, ids: [current.id], find: () => current };
+    f.archive.keys = randomKeys();
     const [sealed, replaced] = [await f.addSegment(2, 3), await f.addSegment(3, 4)];
     await copyFile(sealed.path, replaced.path);
     assert.equal((await f.archive.readBlocks(sealed)).length, 1);

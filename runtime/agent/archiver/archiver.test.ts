@@ -57,7 +57,7 @@ describe("the archiver's log", () => {
     assert.equal(f.writer.archivedUntil, at(2));
     await f.writer.upload();
     assert.equal(await f.contents(), 'base 1-1, segment 1-2, segment 1-3, segment 7-7');
-    assert.deepEqual((await f.restore({ latest: true })).keys, keysAt(3));
+    assert.deepEqual((await f.restore({ revision: '3' })).keys, keysAt(3));
   });
 
   test('gets one heartbeat a minute without writes', async () => {
@@ -114,6 +114,14 @@ describe("the archiver's maintenance", () => {
     t.mock.method(f.store, 'remove', () => Promise.reject(new StoreError('AccessDenied', 'delete', 'locked')));
     await assert.rejects(f.maintain(), /AccessDenied/);
     assert.deepEqual((await f.contents()).match(/pack \d-\d/g), ['pack 1-3', 'pack 4-6']);
+  });
+
+  test('keeps restores from using a base snapshot that failed a restore test', async () => {
+    await using f = await open();
+    await f.catalog.refresh();
+    for (const base of f.catalog.all) f.catalog.markDamaged(base);
+    await f.maintain();
+    await assert.rejects(f.restore({ latest: true }), /ArchiveDamaged: .* failed a restore test .*\.db\.rejected/);
   });
 
   test('deletes expired data and former histories, but not those of another EtcdCluster', async () => {

@@ -4,12 +4,12 @@
  */
 
 import { MAX_REPORTED } from '../../../api/archive.ts';
-import { isSegment, lastRevision } from '../../core/archive/layout.ts';
+import { lastRevision } from '../../core/archive/layout.ts';
 import { findHead, findWindows, formatTime, toArchiveWindow } from '../../core/archive/windows.ts';
 import type { ArchiverReport, ArchiverRequest } from '../../core/store/archive.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
-import { ArchiveStore, isUnreadable } from '../archive/archive-store.ts';
+import { ArchiveStore } from '../archive/archive-store.ts';
 import type { SnapshotKeys } from '../snapshot-keys.ts';
 import { createBaseTask } from './bases.ts';
 import { Catalog } from './catalog.ts';
@@ -19,6 +19,7 @@ import { LogWriter } from './log-writer.ts';
 import { createMaintenanceTask } from './maintenance.ts';
 import { type MemberAccess, Members } from './members.ts';
 import { ReadBatching } from './read-batching.ts';
+import { type ResumeState, readResumeState } from './resume.ts';
 
 export type ArchiverTools = MemberAccess & {
   readonly store: SnapshotStore;
@@ -37,21 +38,6 @@ export type Archiver = {
 const UPLOAD_RETRY_MS = { min: 250, max: 5_000 };
 const BASE_CHECK_MS = [2_000, 300_000] as const;
 const MAINTENANCE_INTERVAL_MS = 600_000;
-
-/** The events of the last stored revision, unless they cannot be read. */
-const readHeadEvents = async ({ archive, all }: Catalog): Promise<Buffer | undefined> => {
-  const head = findHead(all);
-  const segments = all.filter(isSegment).filter(({ after, last }) => last === head && after < last);
-  let events: Buffer | undefined;
-  try {
-    await archive.scan(segments.slice(-1), (record) => {
-      if (record.type === 'revision') events ??= record.events;
-    });
-  } catch (error) {
-    if (!isUnreadable(error)) throw error;
-  }
-  return events;
-};
 
 const pauseAfterStoreError = ({ clock, problems, signal }: ArchiverContext): Promise<void> =>
   sleep(clock, problems.backoffMs('upload', UPLOAD_RETRY_MS.min, UPLOAD_RETRY_MS.max), signal);
@@ -84,8 +70,8 @@ const describeArchive = (
   { catalog, clock }: ArchiverContext,
   { archivedUntil }: LogWriter,
 ): NonNullable<ArchiverReport['archive']> => {
-  const { all } = catalog;
-  const { usable, damaged } = catalog.partition();
+  const { usable, damaged } = catalog.summary();
+  const all = [...usable, ...damaged];
   const head = findHead(all);
   // A new base snapshot is briefly ahead of the log, which is not a gap.
   const windows = findWindows(usable.filter((one) => lastRevision(one) <= (head ?? 0)));
@@ -123,24 +109,26 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
   let writer: LogWriter | undefined;
 
   const run = async (): Promise<void> => {
-    let headEvents: Buffer | undefined;
+    let resumed: ResumeState | undefined;
     const open = async (): Promise<void> => {
       archive.keys = await tools.readKeys();
       await catalog.refresh();
-      headEvents = await readHeadEvents(catalog);
+      resumed = await readResumeState(ctx);
     };
     while (!signal.aborted && !(await attempt(ctx, 'upload', open))) await pauseAfterStoreError(ctx);
-    if (signal.aborted) return;
+    if (signal.aborted || resumed === undefined) return;
     await members.reloadCredentials();
     writer = new LogWriter(catalog, clock, findHead(catalog.all) ?? 0);
+    const follower = new Follower(ctx, writer, resumed);
     const takeBaseIfDue = createBaseTask(ctx);
     const maintenanceMs = Math.min(MAINTENANCE_INTERVAL_MS, request.keepForMs / 6);
     await Promise.all([
-      new Follower(ctx, writer, headEvents).run(),
+      follower.run(),
       uploadContinuously(ctx, writer),
       repeat(ctx, 'base', BASE_CHECK_MS, async () => {
         archive.keys = await tools.readKeys();
-        await takeBaseIfDue();
+        // The snapshot of another history would be folded with this log into data that never existed.
+        if (follower.isFollowing) await takeBaseIfDue();
       }),
       // The first round waits, so that it does not compete with catching up.
       sleep(clock, maintenanceMs / 10, signal).then(() =>

@@ -4,6 +4,7 @@ import { compareVersions, minorOf } from '../../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../adapters/etcd/clients.ts';
 import { baseName, parseObjectPath } from '../../core/archive/layout.ts';
 import { type BaseCause, findBaseCause } from '../../core/archive/maintenance.ts';
+import { findHead } from '../../core/archive/windows.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { EtcdWatchClient } from '../../ports/etcd-watch.ts';
 import { assertTested } from '../archive/etcd-schema.ts';
@@ -55,6 +56,7 @@ const createStateReader = (ctx: ArchiverContext): (() => Promise<string>) => {
 const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): Promise<void> => {
   const { catalog, members, clock, signal } = ctx;
   const { archive } = catalog;
+  const head = findHead(catalog.all) ?? 0;
   const sources = (await findUpToDate(ctx)).map(({ client: { url } }) => ({ member: url, url }));
   // Separate connections, so that the transfer delays no mark and a failed mark does not end the transfer.
   const etcd = createEtcdClients();
@@ -69,8 +71,10 @@ const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): 
         key: archive.keys?.current,
         signal,
       },
-      ({ revision }) =>
-        archive.key({ kind: 'base', name: baseName({ revision: Number(revision), time: clock.now(), state }) }),
+      ({ revision }) => {
+        if (revision < head) throw new Error(`the member is at revision ${revision}, but the archive is at ${head}`);
+        return archive.key({ kind: 'base', name: baseName({ revision: Number(revision), time: clock.now(), state }) });
+      },
     );
     const base = parseObjectPath(key.slice(archive.prefix.length), Number(manifest.sizeBytes));
     if (base !== undefined) catalog.add(base);
@@ -84,15 +88,14 @@ const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): 
 export const createBaseTask = (ctx: ArchiverContext): (() => Promise<void>) => {
   const { catalog, clock, request } = ctx;
   const readState = createStateReader(ctx);
-  let state: string | undefined;
+  let state = '';
   let readAt = Number.NEGATIVE_INFINITY;
   return async () => {
     if (clock.elapsed() - readAt >= STATE_INTERVAL_MS) {
-      // The watch reports an unreachable cluster. Backing off here would delay the snapshot that closes its gap.
-      state = await readState().catch(() => undefined);
+      state = await readState();
       readAt = clock.elapsed();
     }
-    const cause = findBaseCause({ ...catalog.partition(), now: clock.now(), keepForMs: request.keepForMs }, state);
+    const cause = findBaseCause({ ...catalog.summary(), now: clock.now(), keepForMs: request.keepForMs }, state);
     if (cause === undefined) return;
     state = await readState();
     await takeBase(ctx, state, cause);

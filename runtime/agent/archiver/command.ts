@@ -42,7 +42,10 @@ export const archiveCommand = async (options: {
   }).listen(options.port);
   const denied = Promise.withResolvers<never>();
   const timer = setInterval(() => {
-    const problem = archiver.report().problems.find(({ task }) => task === 'upload');
+    const { problems } = archiver.report();
+    // While the cluster is unreachable, the buffer may hold the only copy of its last writes.
+    if (problems.some(({ task, reason }) => task === 'watch' && reason !== 'BufferFull')) return;
+    const problem = problems.find(({ task }) => task === 'upload');
     if (problem?.reason === 'AccessDenied' && problem.forMs >= MAX_DENIED_MS) denied.reject(new Error(problem.message));
   }, MAX_DENIED_MS / 4);
   try {

@@ -13,12 +13,13 @@ import type { ArchiverContext } from './context.ts';
 import { createLeaseLogger } from './leases.ts';
 import type { LogWriter } from './log-writer.ts';
 import { firstSuccess } from './members.ts';
+import { divergenceMarker, type ResumeState } from './resume.ts';
 
 const MARK_INTERVAL_MS = 500;
 const DISCOVERY_INTERVAL_MS = 10_000;
 /** How long a watch may be behind without receiving anything. It doubles each time, in case the cluster is just slow. */
 const STALL_MS = { min: 900, max: 30_000 };
-const RETRY_MS = { min: 100, max: 2_000 };
+const RETRY_MS = { min: 100, max: 2_000, diverged: 60_000 };
 /** Failed reads are a problem only if no member has responded for this long. */
 const UNCONFIRMED_MS = 3_000;
 /**
@@ -29,6 +30,10 @@ const MAX_BACKLOG = 10_000;
 
 class ArchiveDiverged extends Error {
   override readonly name = 'ArchiveDiverged';
+}
+
+class BufferFull extends Error {
+  override readonly name = 'BufferFull';
 }
 
 /** Whether `stored` has all these events, in order. A compaction may have removed some events of a revision. */
@@ -45,6 +50,14 @@ export class Follower {
   readonly #logLease: (id: bigint) => void;
   /** The events of the last revision in the log, if they are known. */
   #headEvents: Buffer | undefined;
+  #resumedLeases: Iterable<bigint>;
+  /**
+   * Set once the cluster has contradicted the archive. Only a matching revision clears it, as after the repair of a
+   * corrupt member. Otherwise the next compaction would make the other history look like this one after a gap.
+   */
+  #hasDiverged: boolean;
+  #hasMarker: boolean;
+  #isFollowing = false;
   /** Why the log cannot be continued. */
   #broken: string | undefined;
   #lastWatched: EtcdWatchClient | undefined;
@@ -54,11 +67,19 @@ export class Follower {
   #waitingSince: number | undefined;
   #stallMs = STALL_MS.min;
 
-  constructor(ctx: ArchiverContext, writer: LogWriter, headEvents: Buffer | undefined) {
+  constructor(ctx: ArchiverContext, writer: LogWriter, { headEvents, leases, hasDiverged }: ResumeState) {
     this.#ctx = ctx;
     this.#writer = writer;
     this.#headEvents = headEvents;
+    this.#resumedLeases = leases;
+    this.#hasDiverged = hasDiverged;
+    this.#hasMarker = hasDiverged;
     this.#logLease = createLeaseLogger(ctx, writer);
+  }
+
+  /** Whether the current watch has continued the log up to a mark, so that the cluster has the archive's history. */
+  get isFollowing(): boolean {
+    return this.#isFollowing;
   }
 
   async run(): Promise<void> {
@@ -67,10 +88,35 @@ export class Follower {
       try {
         if (!this.#writer.isFull) await this.#watch();
       } catch (error) {
+        this.#hasDiverged ||= error instanceof ArchiveDiverged;
+        await this.#updateMarker();
         if (!signal.aborted) problems.set('watch', error);
       }
-      await sleep(clock, problems.backoffMs('watch', RETRY_MS.min, RETRY_MS.max), signal);
+      await sleep(
+        clock,
+        problems.backoffMs('watch', RETRY_MS.min, this.#hasDiverged ? RETRY_MS.diverged : RETRY_MS.max),
+        signal,
+      );
     }
+  }
+
+  async #updateMarker(): Promise<void> {
+    const wanted = this.#hasDiverged;
+    if (wanted === this.#hasMarker) return;
+    const { store } = this.#ctx.catalog.archive;
+    const key = divergenceMarker(this.#ctx);
+    try {
+      await (wanted ? store.putBytes(key, Buffer.alloc(0)) : store.remove(key));
+      this.#hasMarker = wanted;
+    } catch (error) {
+      this.#ctx.log('cannot update a marker', { key, error: String(error) });
+    }
+  }
+
+  #assertNotDiverged(): void {
+    if (!this.#hasDiverged) return;
+    const marker = this.#ctx.catalog.archive.store.uri(divergenceMarker(this.#ctx));
+    throw new ArchiveDiverged(`the cluster was found to have another history than the archive, as ${marker} records`);
   }
 
   async #readMark(client: EtcdWatchClient): Promise<Position> {
@@ -100,6 +146,7 @@ export class Follower {
     // Repeating the last revision shows whether this is the same history. It also makes the watch fail after a
     // compaction at the next revision, some of whose events etcd would then silently omit.
     if (head > 0 && cause === undefined) return head;
+    this.#assertNotDiverged();
     if (mark.revision > head) {
       if (head > 0) this.#ctx.log('gap in the log', { from: head + 1, to: mark.revision, cause });
       this.#writer.startAt(mark);
@@ -123,20 +170,26 @@ export class Follower {
     try {
       this.#broken = await client.watchAll(start, (watched) => this.#receive(watched), signal);
     } finally {
+      this.#isFollowing = false;
       ended.abort();
     }
   }
 
   #receive({ revision, events, leases }: WatchedRevision): void {
     const writer = this.#writer;
-    if (revision === writer.head && this.#headEvents !== undefined && !containsEvents(this.#headEvents, events))
-      throw new ArchiveDiverged(`revision ${revision} of the cluster differs from the archived one`);
+    if (revision === writer.head && this.#headEvents !== undefined) {
+      if (!containsEvents(this.#headEvents, events))
+        throw new ArchiveDiverged(`revision ${revision} of the cluster differs from the archived one`);
+      this.#hasDiverged = false;
+      void this.#updateMarker();
+    }
     if (revision <= writer.head) return;
+    this.#assertNotDiverged();
     if (revision > writer.head + 1) {
       this.#broken = 'skipped';
       throw new Error(`the watch skipped from revision ${writer.head} to ${revision}`);
     }
-    if (writer.isFull) throw new Error('the watch is paused until the store has accepted the buffered log');
+    if (writer.isFull) throw new BufferFull('the watch is paused until the store has accepted the buffered log');
     writer.appendRevision(events);
     this.#ctx.batching.onRevision();
     this.#headEvents = events;
@@ -151,6 +204,9 @@ export class Follower {
     if (reached === undefined) return;
     this.#ahead = this.#ahead.filter(({ revision }) => revision > head);
     this.#writer.mark(reached);
+    this.#isFollowing = true;
+    for (const id of this.#resumedLeases) this.#logLease(id);
+    this.#resumedLeases = [];
     if (this.#ahead.length === 0) this.#stallMs = STALL_MS.min;
     this.#ctx.problems.clear('watch');
   }
@@ -168,6 +224,7 @@ export class Follower {
       if (turn % (DISCOVERY_INTERVAL_MS / MARK_INTERVAL_MS) === 0) members.discover().catch(onFailure);
       await sleep(clock, MARK_INTERVAL_MS, signal);
       if (signal.aborted) return;
+      this.#assertNotDiverged();
       this.#checkProgress(watched);
       const { clients } = members;
       this.#readMark(clients[turn % clients.length] ?? watched).then((mark) => {

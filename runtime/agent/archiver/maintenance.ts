@@ -1,4 +1,5 @@
 /** Merges small segments into packs, and deletes what no restore needs any more. It can be interrupted at any point. */
+import { Readable } from 'node:stream';
 import { inLogOrder, isBase, isSegment, type Segment } from '../../core/archive/layout.ts';
 import { planPacks, selectExpired } from '../../core/archive/maintenance.ts';
 import { findReplaced, findWindows } from '../../core/archive/windows.ts';
@@ -13,6 +14,8 @@ type Context = Omit<ArchiverContext, 'members' | 'problems' | 'batching'>;
 
 /** After this long, an unfinished upload is not one that another archiver is still working on. */
 const ABANDONED_MS = 4 * 3_600_000;
+/** Enough to keep up with four segments a second on a slow store. */
+const CONCURRENT = { concurrency: 6 };
 /** Larger blocks already compress well. */
 const SMALL_BLOCK_BYTES = BLOCK_BYTES / 4;
 
@@ -82,8 +85,7 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
   };
 
   const writePack = async (segments: readonly Segment[]): Promise<void> => {
-    const contents: (readonly Block[] | undefined)[] = [];
-    for (const segment of segments) contents.push(await tryRead(segment));
+    const contents: (readonly Block[] | undefined)[] = await Readable.from(segments).map(tryRead, CONCURRENT).toArray();
     const [first, final] = [segments[0], segments.at(-1)];
     // The next round groups the readable segments again.
     if (first === undefined || final === undefined || !contents.every((one) => one !== undefined)) return;
@@ -99,7 +101,9 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
       .filter(({ name }) => !unreadable.has(name));
 
   return async () => {
-    const incomplete = await catalog.refresh();
+    const { incomplete, rejected } = await catalog.refresh();
+    for (const base of catalog.partition().damaged.filter(isBase))
+      if (!rejected.includes(base.name)) await archive.store.putBytes(archive.rejectionKey(base), Buffer.alloc(0));
     // Only packs of earlier rounds count, so that a restore in progress still finds the segments that it listed.
     const replaced = Map.groupBy(findReplaced(listReadable()), ([, pack]) => pack);
     const abandoned = clock.now() - ABANDONED_MS;
@@ -108,7 +112,7 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
         await catalog.remove(object);
       for (const [pack, pairs] of replaced) {
         if (!catalog.has(pack) || (await tryRead(pack)) === undefined) continue;
-        for (const [segment] of pairs) await catalog.remove(segment);
+        await Readable.from(pairs.map(([segment]) => segment)).forEach(catalog.remove.bind(catalog), CONCURRENT);
       }
       for (const base of incomplete) if (base.time < abandoned) await archive.remove(base);
       await archive.store.removeUnfinished(archive.prefix, abandoned);

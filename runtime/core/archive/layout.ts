@@ -43,7 +43,8 @@ export const baseName = ({ revision, time, state }: Pick<Base, 'revision' | 'tim
   `${formatRevision(revision)}-${formatTime(time)}-${state}.db`;
 
 export const segmentName = ({ kind, after, last, time, starts }: Omit<Segment, 'name' | 'sizeBytes'>): string =>
-  `${formatRevision(after)}-${formatRevision(last)}-${formatTime(time)}${starts ? '-start' : ''}.${kind}`;
+  // A template string would keep its parts alive, which doubles the memory of a long listing.
+  [formatRevision(after), formatRevision(last), `${formatTime(time)}${starts ? '-start' : ''}.${kind}`].join('-');
 
 /** The object's key below the directory of its cluster ID. */
 export const objectPath = ({ kind, name }: Pick<ArchiveObject, 'kind' | 'name'>): string =>
@@ -68,7 +69,7 @@ export const parseObjectPath = (path: string, sizeBytes: number): ArchiveObject 
     time: Number(time),
     starts: start !== undefined,
   } as const;
-  return { ...segment, name: segmentName(segment), sizeBytes };
+  return { name: segmentName(segment), sizeBytes, ...segment };
 };
 
 export const isBase = (object: ArchiveObject): object is Base => object.kind === 'base';

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { fc } from '../../../test/property.ts';
 import type { ArchiveObject, Base, Segment } from './layout.ts';
 import { findBaseCause, planPacks, selectExpired, TARGET_SEGMENT_BYTES } from './maintenance.ts';
-import { findChain, findHead, findMissing, findWindows } from './windows.ts';
+import { condense, findChain, findHead, findMissing, findWindows, toArchiveWindow } from './windows.ts';
 
 const MINUTE = 60_000;
 const base = (revision: number, time = 0, sizeBytes = 0): Base => ({
@@ -74,6 +74,7 @@ describe('maintenance of an archive', () => {
           const gone = selectExpired({ usable, damaged: [], now: time, keepForMs: minutes * MINUTE }).slice(0, deleted);
           const left = usable.filter((one) => !gone.includes(one));
           assert.deepEqual(findMissing(left), []);
+          assert.deepEqual(findWindows(condense(left)).map(toArchiveWindow), findWindows(left).map(toArchiveWindow));
           assert.equal(findHead(left), head, 'a restarted archiver finds where to continue');
           const [before, after] = [findWindows(usable), findWindows(left)];
           for (let value = time - minutes * MINUTE; value <= time; value += MINUTE)

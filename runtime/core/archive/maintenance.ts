@@ -25,10 +25,10 @@ export type ArchiveState = {
 
 export type BaseCause = 'start' | 'gap' | 'damage' | 'change' | 'age' | 'length';
 
-/** Why a base snapshot is due, if one is. `state` is the cluster's current {@link Base.state}, if known. */
+/** Why a base snapshot is due, if one is. `state` is the cluster's current {@link Base.state}. */
 export const findBaseCause = (
   { now, keepForMs, usable, damaged }: ArchiveState,
-  state: string | undefined,
+  state: string,
 ): BaseCause | undefined => {
   const head = findHead([...usable, ...damaged]);
   // The log has to start first, or it might not reach back to the snapshot.
@@ -43,7 +43,7 @@ export const findBaseCause = (
   if (damaged.some((one) => isBase(one) && !precedes(one, base))) return 'damage';
   if (age >= Math.min(MAX_BASE_AGE_MS, keepForMs)) return 'age';
   if (age < Math.max(MIN_CHANGE_INTERVAL_MS, base.sizeBytes / BYTES_PER_MS.change)) return undefined;
-  if (state !== undefined && base.state !== state) return 'change';
+  if (base.state !== state) return 'change';
   return age >= HOUR_MS && head - base.revision >= MAX_REVISIONS_PER_BASE ? 'length' : undefined;
 };
 

@@ -43,6 +43,15 @@ const findRuns = (objects: readonly ArchiveObject[]): readonly Run[] => {
   return runs;
 };
 
+/** Replaces each run of segments with one that has the same revisions, time and size, but that cannot be read. */
+export const condense = (objects: readonly ArchiveObject[]): readonly ArchiveObject[] => [
+  ...objects.filter(isBase),
+  ...findRuns(objects.filter(isSegment)).map(({ objects: parts, ...range }): Segment => {
+    const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0);
+    return { kind: 'pack', name: '', ...range, starts: false, sizeBytes };
+  }),
+];
+
 /** Maps each segment that a pack has replaced to that pack. */
 export const findReplaced = (segments: readonly Segment[]): ReadonlyMap<Segment, Segment> => {
   const replaced = new Map<Segment, Segment>();
@@ -100,14 +109,12 @@ export const findHead = (objects: readonly ArchiveObject[]): number | undefined 
 export type Target = { readonly by: keyof Position; readonly value: number };
 
 /**
- * The last revision that should be restorable. If a segment before it is missing, the restore is therefore refused
- * instead of silently returning older data. Log that follows a gap is useless until it has a base snapshot.
+ * The last stored revision, even if a gap or a missing object makes it unreachable. The restore is then refused instead
+ * of silently returning older data. Undefined if nothing is restorable.
  */
 export const findLatest = (objects: readonly ArchiveObject[]): Target | undefined => {
   const end = findWindows(objects).at(-1)?.to.revision;
-  if (end === undefined) return undefined;
-  const isBroken = findMissing(objects).some(({ after, last }) => after <= end && end < last);
-  return { by: 'revision', value: isBroken ? (findHead(objects) ?? end) : end };
+  return end === undefined ? undefined : { by: 'revision', value: Math.max(end, findHead(objects) ?? end) };
 };
 
 /** A base snapshot and the segments from there to the end of its window. */

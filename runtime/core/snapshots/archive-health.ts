@@ -75,6 +75,10 @@ export const archiverCondition = (input: ArchiveHealthInput): ConditionValue | u
   if (diverged !== undefined) return unhealthy('ArchiveDiverged', diverged.message);
   const lagging = lagCondition(input);
   if (lagging !== undefined) return lagging;
+  // A cluster without writes has no lag, but its heartbeats show that the next write would not be stored.
+  const upload = findProblem(input, 'upload');
+  if (upload !== undefined && upload.forMs >= LAG_GRACE_MS)
+    return unhealthy('ArchiveLagging', `new writes would not be archived: ${describe(upload)}`);
 
   const base = findProblem(input, 'base');
   const last = status.windows?.at(-1);
