@@ -376,7 +376,7 @@ export const REASONS = {
   ArchiveDiffers:
     'A restore from the archive gave different data than a snapshot at the same revision. The archiver takes a new base snapshot. Check the members for corruption.',
   ArchiveTargetUnavailable:
-    'The archive does not contain the requested time or revision. Use one of the targets in the message.',
+    'The archive does not contain the requested time or revision, or several of its histories do. Use a target or cluster ID from the message.',
   ProofOverdue:
     "More than twice the configured number of snapshots have started since the last restore test. Check the snapshots' Proven condition and their Jobs.",
   StoreAccessDenied:

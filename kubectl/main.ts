@@ -1,4 +1,5 @@
 /** The entry point of `kubectl-etcd`, which kubectl runs for `kubectl etcd`. It wires the commands to the process. */
+
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { PORTS } from '../api/names.ts';
@@ -16,6 +17,7 @@ import { complete } from './cli/complete.ts';
 import { save } from './cli/save.ts';
 import { readFiles } from './files/read.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
+import { shellQuote } from './util/shell-quote.ts';
 
 const { env, stdin, stdout, stderr } = process;
 
@@ -30,10 +32,6 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 
 const printError = (text: string): void => void stderr.write(`${text}\n`);
-
-/** Quotes an argument for the shell if necessary. */
-const shellQuote = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 const kubectlFor =
   ({ kubeconfig, context }: Flags, namespace: string): Kubectl =>

@@ -22,6 +22,13 @@ export const observedArchive = ({ schedule, etcdCluster }: Observed): Partial<Ar
   return copied ?? (cluster?.spec.backup?.continuous && {});
 };
 
+export const ARCHIVING_SUSPENDED = 'Archiving is suspended, so later writes are not archived.';
+
+export const isArchiveSuspended = ({ schedule, etcdCluster }: Observed): boolean => {
+  const backup = (schedule && ifKnown(schedule)?.spec) ?? ifKnown(etcdCluster)?.spec.backup;
+  return backup?.continuous !== undefined && backup.suspend === true;
+};
+
 /** Whether the archiver was last seen extending a restorable window. */
 export const isArchiving = ({ windows = [], lagSeconds, needsBase }: Partial<ArchiveStatus>): boolean =>
   windows.length > 0 && lagSeconds !== undefined && needsBase !== true;

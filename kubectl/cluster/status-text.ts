@@ -15,6 +15,7 @@ import {
   withRelativeTimes,
   wrap,
 } from '../util/terminal.ts';
+import { ARCHIVING_SUSPENDED } from './archive.ts';
 import { archiveText } from './archive-text.ts';
 import { formatRetention } from './deleted.ts';
 import type { Cause, State } from './health.ts';
@@ -223,6 +224,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...labelled(page, 'Version', [versionText(status)]),
       ...backupText(page, status, now),
       ...archiveText(page, status.archive, now),
+      ...(status.archiveSuspended === true ? labelled(page, '', [ARCHIVING_SUSPENDED], 'warn') : []),
       ...certificatesText(page, status, now),
       ...externalText(page, status, now),
       ...policiesText(page, status, now),

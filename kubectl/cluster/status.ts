@@ -12,7 +12,7 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { observedArchive } from './archive.ts';
+import { isArchiveSuspended, observedArchive } from './archive.ts';
 import { memberDetails } from './details.ts';
 import {
   type Cause,
@@ -81,6 +81,7 @@ export type ClusterStatus = {
   readonly backup?: Backup;
   /** Only with continuous backup. Empty until the archiver has reported. */
   readonly archive?: Partial<ArchiveStatus>;
+  readonly archiveSuspended?: boolean;
   readonly certificates?: { readonly expireAt?: string; readonly problem?: Cause };
   /** Only with `spec.externalService`. */
   readonly external?: { readonly endpoint?: string; readonly problem?: Cause };
@@ -296,6 +297,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
       change: currentChange(observed),
       backup: buildBackupStatus(observed, etcdCluster, conditions),
       archive,
+      archiveSuspended: isArchiveSuspended(observed) || undefined,
       certificates:
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined

@@ -7,10 +7,13 @@ import { remedyFor } from '../advice/advice.ts';
 import type { Connection } from '../cli/command.ts';
 import { complete } from '../cli/complete.ts';
 import { grammar } from '../program.ts';
-import { archivedCluster, minute, putArchiver, RESTORED, WINDOWS } from './archive.fixture.ts';
+import { archivedCluster, json, minute, putArchiver, RESTORED, WINDOWS } from './archive.fixture.ts';
 import { logs } from './logs/command.ts';
 import { recover } from './recover/command.ts';
 import { belongsTo } from './report/model.ts';
+import { restore } from './restore/command.ts';
+import { proofProgress, snapshotInfo } from './snapshot/model.ts';
+import { formatProof } from './snapshot/text.ts';
 import { status } from './status/command.ts';
 import { forbidding, NAMESPACE, runAs } from './user.fixture.ts';
 
@@ -46,6 +49,47 @@ describe('continuous backup', () => {
     assert.match((await runAs(api, status, demo)).output, /from 25 min ago until an ongoing gap that began 20 min ago/);
   });
 
+  it('is reported as suspended by status and before a restore', async () => {
+    for (const suspend of [true, false]) {
+      const api = archivedCluster({ schedule: { suspend } });
+      for (const { output } of [
+        await runAs(api, status, demo),
+        await runAs(api, restore, { ...demo, options: { at: 'latest', yes: true } }),
+      ])
+        assert.equal(/Archiving is suspended/.test(output), suspend);
+    }
+  });
+
+  it('is not restored into an in-memory cluster, whatever the target', async () => {
+    const api = archivedCluster();
+    api.store.put(
+      resources.etcdquorums,
+      json({ ...api.store.list(resources.etcdquorums)[0], spec: { medium: 'Memory' } }),
+    );
+    for (const at of ['50', 'latest'])
+      assert.match(
+        (await runAs(api, restore, { ...demo, options: { at, yes: true } })).output,
+        /in-memory.*spec.bootstrap.restore/s,
+      );
+    assert.deepEqual(api.store.list(resources.etcdrestores), []);
+  });
+
+  it('has its result in a restore test, which fails if it is damaged or differs', () => {
+    for (const [result, text, stage] of [
+      ['Equal', 'matches', 'Done'],
+      ['NotCompared', 'was not compared', 'Done'],
+      ['Damaged', 'is damaged', 'Failed'],
+      ['Different', 'differs', 'Failed'],
+    ]) {
+      const proof = { request: 'r', result: 'Passed', time: minute(1), archive: { result, message: 'why' } };
+      const snapshot = json({ metadata: demo, spec: { clusterRef: demo, destination: {} }, status: { proof } });
+      const task = proofProgress(NAMESPACE, snapshot, 'r');
+      assert.equal(task.stage, stage);
+      assert.ok(task.says.endsWith(`The archive ${text}: why`));
+      assert.ok(formatProof(snapshotInfo(snapshot), 0).endsWith(`archive ${text}`));
+    }
+  });
+
   it('is offered by recover, which clears the source of an earlier recovery', async () => {
     const uri = 'pvc://backups/team-a/demo_archive';
     const line = (source: string): string => `recovery: {${source}, clusterID: "c1", acceptDataLoss: true}`;
@@ -60,13 +104,13 @@ describe('continuous backup', () => {
         phase: 'QuorumLost',
         survivors: [{ member: 'demo-2', revision: '190', source: 'status' }],
         archive: { uri, revision: '200', time: minute(27) },
-        loss: { lastRevision: '203' },
+        loss: { lastRevision: '201' },
         conditions: [{ type: 'Available', status: 'False', reason: 'QuorumLost' }],
         conditionDetails: [{ type: 'Available', recoveryOptions }],
       },
     });
     const { output } = await runAs(api, recover, { ...demo, options: { from: 'archive' } }, { answer: () => 'c1' });
-    assert.match(output, /archive +200 or later +3 min ago +at worst revisions 201 to 203.*\n +demo-2 +member +190/);
+    assert.match(output, /archive +200 or later +3 min ago +at worst revision 201,.*\n +demo-2 +member +190/);
     const written = await api.server.kube.get({ resource: resources.etcdclusters, namespace: NAMESPACE, ...demo });
     assert.deepEqual(written?.spec.recovery?.source, { archive: { latest: true } });
   });

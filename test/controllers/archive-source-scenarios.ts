@@ -67,10 +67,7 @@ const recovers = (medium: '' | 'Memory'): Scenario => ({
     const { archive, recovered: [record] = [] } = harness.quorum?.status ?? {};
     assert.equal(archive, undefined);
     assert.equal(record?.uri, `${URI}?latest&clusterID=${record?.lostClusterID}`);
-    assert.match(
-      record?.lost?.message ?? '',
-      /from archive pvc:.* at revision 2; revisions 3 to 3, written since 2026/,
-    );
+    assert.match(record?.lost?.message ?? '', /from archive pvc:.* at revision 2; revision 3, written since 2026/);
   },
 });
 

@@ -102,7 +102,7 @@ const recoversFromSnapshot = (where: string, spec: Record<string, unknown>): Sce
     );
     assert.ok(BigInt(revisionAfter) > BigInt(lost?.toRevision ?? 0) + 999_999_999n, 'no revision is used twice');
     assert.equal((await harness.membership())?.members.length, 1);
-    assert.ok(harness.events.some(({ message }) => message.includes(`revisions ${lost?.fromRevision} to`)));
+    assert.ok(harness.events.some(({ message }) => message.includes(`revision ${lost?.fromRevision}, written since`)));
   },
 });
 

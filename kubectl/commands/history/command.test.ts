@@ -123,6 +123,20 @@ describe('kubectl etcd history', () => {
     assert.doesNotMatch((await run(withArchiver(), {}, sending({ entries: [entry('100', 0, 1)] }))).output, /--at/);
   });
 
+  it('suggests no revision that damage may have made unrestorable', async () => {
+    const windows = [WINDOWS[0], { ...WINDOWS[1], fromRevision: '150' }];
+    assert.match((await run(withArchiver({ archive: { windows } }))).output, /--at 150\n$/);
+    assert.doesNotMatch((await run(withArchiver(), {}, sending({ skipped: ['x is damaged'] }))).output, /--at/);
+  });
+
+  it('points to the same prefix in an earlier history if the agent fails', async () => {
+    const sent = () => new Readable().destroy(new Error('x contains no archive\ncommand terminated with exit code 1'));
+    await assert.rejects(
+      run(withArchiver({ quorum: RESTORED }), { rest: ['/a b'] }, { sent }),
+      /no archive\nTo list .* history demo '\/a b' --cluster-id c0$/,
+    );
+  });
+
   it('escapes control characters in keys', async () => {
     const user = sending({ entries: [entry('150', 1, 0, 'a\u001b[2J\n\u202e')] });
     assert.equal(hasControls((await run(withArchiver(), {}, user)).output), false);

@@ -6,6 +6,7 @@ import type { History } from '../../../api/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { Action } from '../../advice/actions.ts';
 import { CLUSTER_ID_OPTION, parseClusterIDFlag, parseTimeFlag } from '../../cli/archive-flags.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
@@ -16,7 +17,13 @@ import { ARCHIVE_GUIDE, isClusterID, observedArchive } from '../../cluster/archi
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { newestUsable } from '../../cluster/status.ts';
 import { sanitize } from '../../util/terminal.ts';
-import { type BoundedQuery, buildHistory, type ClusterHistory, defaultSince } from './model.ts';
+import {
+  type BoundedQuery,
+  buildHistory,
+  type ClusterHistory,
+  defaultSince,
+  suggestEarlierHistories,
+} from './model.ts';
 import { historyText } from './text.ts';
 
 const DEFAULT_LIMIT = 50;
@@ -71,14 +78,17 @@ const buildHistoryPod = async (
   });
 };
 
-const readFrom = async (ctx: CommandContext, pod: string): Promise<History> => {
+const readFrom = async (ctx: CommandContext, pod: string, alternatives: readonly Action[]): Promise<History> => {
   const { HISTORY_EXEC } = await import('../../lazy.ts');
   const { stream } = await ctx.connect();
   const output = stream(execArgs(pod, HISTORY_EXEC.container, false, HISTORY_EXEC.command));
   return (await json(output).catch((error: Error) => {
     // kubectl can truncate a stream without an error.
     const why = error instanceof SyntaxError ? 'The output was incomplete. Run the command again.' : error.message;
-    throw new CommandError(`Cannot read the archive. ${sanitize(why)}`);
+    // The exit code that kubectl appends is useful only if the agent printed nothing.
+    const cause = sanitize(why.replace(/\s+command terminated with exit code 1\s*$/, ''));
+    const hints = alternatives.map(({ purpose, command }) => `\nTo ${purpose}: ${command}`);
+    throw new CommandError(`Cannot read the archive. ${cause}${hints.join('')}`);
   })) as History;
 };
 
@@ -107,7 +117,8 @@ Exits with 1 if any part of the log in the range could not be read.`,
       const query = parseQuery(observed, args);
       const pod = await buildHistoryPod(ctx, args, observed, schedule, query);
       const why = 'Listing the history needs a temporary Pod to read from the store.';
-      const found = await runInTemporaryPod(ctx, pod, why, (own) => readFrom(ctx, own));
+      const earlier = suggestEarlierHistories(observed, query, connection.kubectl);
+      const found = await runInTemporaryPod(ctx, pod, why, (own) => readFrom(ctx, own, earlier));
       return buildHistory({ ...observed, now: ctx.now() }, query, found, connection.kubectl);
     },
     text: (page, report, _, { options }) => historyText(page, report, options.since === undefined),

@@ -4,9 +4,10 @@ import type { Action, Kubectl } from '../../advice/actions.ts';
 import { earlierHistories } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { ago, escapeControls } from '../../util/terminal.ts';
 import { formatTime } from '../../util/time-argument.ts';
-import { knownWindows, restoreAtCommand } from '../restore/archive-target.ts';
+import { findTargetBlocker, knownWindows, restoreAtCommand } from '../restore/archive-target.ts';
 
 export type BoundedQuery = HistoryQuery & { readonly since: string };
 
@@ -37,14 +38,18 @@ const escapeKey = (key: string): string => escapeControls(JSON.stringify(key).sl
 
 /** Shows how to undo a revision, with the largest deletion as the example, or else the newest revision. */
 const suggestRestore = (
-  { name, quorum }: ObservedCluster,
+  observed: ObservedCluster,
   clusterID: string,
-  { entries, windows }: History,
+  { entries, windows, skipped }: History,
   kubectl: Kubectl,
 ): Action[] => {
+  // The agent derives its windows from file names, so they can span a damaged segment.
+  if (skipped.length > 0) return [];
+  const { name, quorum } = observed;
   const before = ({ revision }: HistoryEntry): number => Number(revision) - 1;
   const canUndo = (entry: HistoryEntry): boolean =>
-    windows.some((one) => Number(one.fromRevision) <= before(entry) && before(entry) <= Number(one.toRevision));
+    windows.some((one) => Number(one.fromRevision) <= before(entry) && before(entry) <= Number(one.toRevision)) &&
+    findTargetBlocker(observed, { revision: String(before(entry)), clusterID }, kubectl) === undefined;
   const example = entries
     .filter(canUndo)
     .sort((a, b) => a.deletes - b.deletes)
@@ -66,12 +71,14 @@ const suggestRestore = (
 };
 
 /** A search covers one cluster ID, so point to the others within its range. */
-const suggestEarlierHistories = (observed: ObservedCluster, query: BoundedQuery, kubectl: Kubectl): Action[] =>
+export const suggestEarlierHistories = (observed: ObservedCluster, query: BoundedQuery, kubectl: Kubectl): Action[] =>
   earlierHistories(observed)
     .filter((one) => one.clusterID !== query.clusterID && Date.parse(one.replacedAt) > Date.parse(query.since))
     .map(({ clusterID, replacedAt }) => ({
       purpose: `list the changes before the restore or recovery ${ago(observed.now, replacedAt)}`,
-      command: kubectl(`etcd history ${observed.name} --cluster-id ${clusterID}`),
+      command: kubectl(
+        `etcd history ${observed.name}${query.prefix === '' ? '' : ` ${shellQuote(query.prefix)}`} --cluster-id ${clusterID}`,
+      ),
     }));
 
 export const buildHistory = (

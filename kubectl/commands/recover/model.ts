@@ -13,6 +13,7 @@ import type { NotShown, ObservedCluster } from '../../cluster/observed.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { membersToWaitFor, unresponsiveMembers } from '../../cluster/unreachable.ts';
+import { revisionRange } from '../restore/archive-target.ts';
 
 /**
  * - `NotLost`: the cluster has quorum and no recovery is in progress.
@@ -85,7 +86,7 @@ const RECOVERY = 'RecoverQuorum';
 const describeLoss = (revision: string, last: string | undefined): string => {
   if (last === undefined) return `everything after revision ${revision} (amount unknown)`;
   return BigInt(last) > BigInt(revision)
-    ? `revisions ${BigInt(revision) + 1n} to ${last}, and any later ones`
+    ? `${revisionRange(BigInt(revision) + 1n, last)}, and any later ones`
     : `only writes after revision ${revision} (none were observed)`;
 };
 

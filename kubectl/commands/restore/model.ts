@@ -14,7 +14,7 @@ import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
-import { isClusterID, observedArchive } from '../../cluster/archive.ts';
+import { ARCHIVING_SUSPENDED, isArchiveSuspended, isClusterID, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { since } from '../../util/terminal.ts';
@@ -210,6 +210,10 @@ const findClusterBlocker = (name: string, quorum: EtcdQuorum | undefined, kubect
       `${name} has lost quorum, so it needs a recovery instead of a restore.`,
       ...startRecovery({ cluster: name, serving: false }, kubectl),
     ];
+  if (quorum?.spec.medium === 'Memory')
+    return [
+      `${name} is an in-memory cluster, so it has no volume to restore to. Create a new EtcdCluster with the snapshot or archive in spec.bootstrap.restore.`,
+    ];
   if (phase === 'Paused') return [`${name} is paused. Raise spec.replicas first.`];
   return undefined;
 };
@@ -331,6 +335,13 @@ const selectSnapshot = (
   return { source: { snapshotRef: { name: wanted } }, loses: choice.loses, choice };
 };
 
+const suspensionWarning = (observed: ObservedCluster): string[] => {
+  if (!isArchiveSuspended(observed)) return [];
+  const end = knownWindows(observed).at(-1);
+  const reach = end === undefined ? '' : `The archive was last seen at revision ${end.toRevision}. `;
+  return [`${reach}${ARCHIVING_SUSPENDED} To keep a copy of them, take a snapshot first.`];
+};
+
 const selectArchive = (
   observed: ObservedCluster,
   archive: ArchiveTarget,
@@ -392,6 +403,7 @@ export const planRestore = (
     loses,
     choices: choice === undefined ? [] : [choice],
     remarks: [
+      ...(target !== undefined && snapshot === undefined ? suspensionWarning(observed) : []),
       ...(isMoving ? [LATEST_UNDOES_NOTHING] : repeatWarning(restores, source, observed)),
       ...(skipHashCheck ? [WITHOUT_HASH] : []),
       ...clientAdvice(observed),

@@ -7,6 +7,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type {
   EtcdSnapshot,
   EtcdSnapshotDestination,
+  EtcdSnapshotProofArchive,
   EtcdSnapshotStatus,
 } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
@@ -31,7 +32,11 @@ export type SnapshotInfo = {
   readonly uri?: string;
   readonly member?: string;
   readonly encrypted: boolean;
-  readonly proof?: { readonly result: 'Passed' | 'Failed' | 'Blocked'; readonly time: string };
+  readonly proof?: {
+    readonly result: 'Passed' | 'Failed' | 'Blocked';
+    readonly time: string;
+    readonly archive?: EtcdSnapshotProofArchive;
+  };
   /** Why it is incomplete or cannot be trusted. */
   readonly problem?: Cause;
 };
@@ -90,7 +95,10 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
     }),
     encrypted: spec.destination.encryption !== undefined,
     ...omitUndefined({
-      proof: proof === undefined ? undefined : { result: proof.result, time: proof.time },
+      proof:
+        proof === undefined
+          ? undefined
+          : { result: proof.result, time: proof.time, ...omitUndefined({ archive: proof.archive }) },
       problem: snapshotProblem(snapshot),
     }),
   };
@@ -205,6 +213,16 @@ export const pendingProofRequest = ({ metadata, status }: EtcdSnapshot): string 
   return request === undefined || request === status?.proof?.request ? undefined : request;
 };
 
+export const ARCHIVE_RESULTS = {
+  Equal: 'matches',
+  Different: 'differs',
+  Damaged: 'is damaged',
+  NotCompared: 'was not compared',
+} as const;
+
+export const isArchiveFaulty = (archive: EtcdSnapshotProofArchive | undefined): boolean =>
+  archive?.result === 'Damaged' || archive?.result === 'Different';
+
 /** Reports the progress of the restore test identified by `request`. */
 export const proofProgress = (namespace: string, snapshot: EtcdSnapshot, request: string): SnapshotTask => {
   const name = snapshot.metadata.name ?? '';
@@ -221,7 +239,10 @@ export const proofProgress = (namespace: string, snapshot: EtcdSnapshot, request
       const took = Date.parse(proof.time) - Date.parse(proof.startTime ?? '');
       const long = Number.isNaN(took) ? '' : ` The restore test took ${duration(took)}.`;
       const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} served ${proof.keys === undefined ? '? keys' : pluralize(Number(proof.keys), 'key')} at revision ${proof.revision ?? '?'}, matching the data that was backed up.${long}`;
-      return buildTask(namespace, 'Done', says, snapshot);
+      const { archive } = proof;
+      const compared =
+        archive === undefined ? '' : ` The archive ${ARCHIVE_RESULTS[archive.result]}: ${archive.message}`;
+      return buildTask(namespace, isArchiveFaulty(archive) ? 'Failed' : 'Done', `${says}${compared}`, snapshot);
     }
     case 'Failed':
       return buildTask(namespace, 'Failed', `Do not rely on snapshot ${name}. ${why}`, snapshot);

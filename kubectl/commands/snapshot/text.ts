@@ -3,17 +3,27 @@
 import { formatBytes } from '../../../api/bytes.ts';
 import { formatCause } from '../../cluster/status-text.ts';
 import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';
-import { isUsable, type RetentionNote, type SnapshotInfo, type SnapshotList } from './model.ts';
+import {
+  ARCHIVE_RESULTS,
+  isArchiveFaulty,
+  isUsable,
+  type RetentionNote,
+  type SnapshotInfo,
+  type SnapshotList,
+} from './model.ts';
 
 export const formatProof = ({ proof }: SnapshotInfo, now: number): string => {
   if (proof === undefined) return 'none';
   const labels = { Passed: 'passed', Failed: 'failed', Blocked: 'inconclusive' } as const;
-  return `${labels[proof.result]} ${ago(now, proof.time) ?? '-'}`;
+  const archive = proof.archive === undefined ? '' : `, archive ${ARCHIVE_RESULTS[proof.archive.result]}`;
+  return `${labels[proof.result]} ${ago(now, proof.time) ?? '-'}${archive}`;
 };
 
 const proofText = (one: SnapshotInfo, now: number): Cell => {
   const text = formatProof(one, now);
-  return one.proof === undefined ? text : { text, tone: one.proof.result === 'Passed' ? 'good' : 'bad' };
+  return one.proof === undefined
+    ? text
+    : { text, tone: one.proof.result === 'Passed' && !isArchiveFaulty(one.proof.archive) ? 'good' : 'bad' };
 };
 
 export const PHASE_LABELS = {

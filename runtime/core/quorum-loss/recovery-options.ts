@@ -49,9 +49,23 @@ export const offerSnapshot = (s: ClusterState, description: string, { name }: Kn
   offer(s, description, `snapshot: "${name}"`, { snapshot: name });
 
 /** Undefined if the cluster has no continuous backup. */
-const offerArchive = (s: ClusterState, description: string): Advice | undefined =>
-  s.observed.archive &&
-  offer(s, description, 'source: {archive: {latest: true}}', { archive: locationName(s.observed.archive.location) });
+const offerArchive = (s: ClusterState, description: string): Advice | undefined => {
+  if (s.observed.archive === undefined) return undefined;
+  const from = { archive: locationName(s.observed.archive.location) };
+  const latest = 'source: {archive: {latest: true}}';
+  const end = findArchiveEnd(s);
+  if (end?.earlierID === undefined) return offer(s, description, latest, from);
+  return joinAdvice(
+    offer(s, description, `source: {archive: {revision: "${end.revision}", clusterID: "${end.earlierID}"}}`, from),
+    // The archiver may have stored a base snapshot since it was last observed.
+    offer(
+      s,
+      'or, to keep later writes, first try the current cluster ID, which fails if it has no base snapshot,',
+      latest,
+      from,
+    ),
+  );
+};
 
 const ADD_TO_SPEC = 'adding this line to the EtcdCluster spec:';
 
@@ -68,6 +82,11 @@ const describeSurvivor = ({ slot, revision, source, isLearner }: Survivor): stri
 const describeSnapshot = ({ name, revision, takenAt }: KnownSnapshot): string =>
   `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
 
+const describeArchive = ({ revision, time, earlierID }: ArchiveEnd): string =>
+  earlierID === undefined
+    ? `at revision ${revision} or later, as of ${time}`
+    : `no restorable window is known for this cluster ID, whose data came from revision ${revision} of cluster ${earlierID}`;
+
 /** Lists the survivors, the newest snapshot and the archive, without recovery instructions. */
 export const describeRemainingData = (s: ClusterState): readonly string[] => {
   const survivors = findSurvivors(s);
@@ -76,7 +95,7 @@ export const describeRemainingData = (s: ClusterState): readonly string[] => {
   return [
     ...(survivors.length === 0 ? [] : [`survivors: ${survivors.map(describeSurvivor).join(', ')}`]),
     ...(snapshot === undefined ? [] : [`newest snapshot: ${describeSnapshot(snapshot)}`]),
-    ...(archive === undefined ? [] : [`archive: at revision ${archive.revision} or later, as of ${archive.time}`]),
+    ...(archive === undefined ? [] : [`archive: ${describeArchive(archive)}`]),
   ];
 };
 
@@ -117,19 +136,17 @@ const adviseSnapshot = (s: ClusterState, snapshot: KnownSnapshot, best: Survivor
 
 const adviseArchive = (
   s: ClusterState,
-  { revision }: ArchiveEnd,
+  { revision, earlierID }: ArchiveEnd,
   snapshot: KnownSnapshot | undefined,
   best: Survivor | undefined,
 ): Advice => {
   const last = lastKnownRevision(s)?.revision;
   const reached = last !== undefined && last > revision ? ` (the cluster reached at least revision ${last})` : '';
+  const lost = earlierID === undefined ? `that were not archived${reached}` : 'since the last restore or recovery';
   const otherwise = 'or, if the archive turns out to be unusable,';
   return joinAdvice(
     describeUnusableSurvivor(s, revision) ?? ((best ?? snapshot) && 'the archive has the most data'),
-    offerArchive(
-      s,
-      `if the members' data is permanently lost, accept losing any writes that were not archived${reached} by ${ADD_TO_SPEC}`,
-    ),
+    offerArchive(s, `if the members' data is permanently lost, accept losing any writes ${lost} by ${ADD_TO_SPEC}`),
     snapshot !== undefined && (best === undefined || snapshot.revision > best.revision)
       ? offerSnapshot(s, otherwise, snapshot)
       : undefined,

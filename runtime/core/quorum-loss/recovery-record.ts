@@ -32,6 +32,7 @@ export const describeDataLoss = ({ revision, takenAt, last, unrelated, noun = 's
   }
   const since = takenAt === undefined ? '' : `, written since ${takenAt},`;
   if (last === undefined) return `everything after revision ${revision}${since} is lost; the amount is unknown`;
+  if (last.revision === revision + 1n) return `revision ${last.revision}${since} is lost, along with any later ones`;
   return last.revision > revision
     ? `revisions ${revision + 1n} to ${last.revision}${since} are lost, along with any later ones`
     : `it has the last known revision; anything after revision ${revision}${since} is lost`;

@@ -73,6 +73,14 @@ const setup = (notation: string, { recovery, status, pod, ...rest }: Change = {}
   } satisfies Observed);
 };
 
+const GONE = `
+formed c1
+want 3
+voters demo-0 demo-1 demo-2
+slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
+slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb
+slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
+
 const verdict = (s: ClusterState): string => {
   const result = evaluateConfirmation(s);
   return result.is === 'refused' ? result.why.message : result.is;
@@ -185,13 +193,6 @@ describe('a recovery confirmation', () => {
 });
 
 describe('a confirmation to recover from a snapshot', () => {
-  const GONE = `
-formed c1
-want 3
-voters demo-0 demo-1 demo-2
-slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
-slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb
-slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
   const verdictFor = (name: string, ...snapshots: KnownSnapshot[]): string =>
     verdict(setup(LOST, { recovery: confirmSnapshot(name), snapshots }));
 
@@ -519,6 +520,23 @@ describe("a recovery from the cluster's own archive", () => {
       );
       assert.equal(buildLossStatus(s, 'QuorumLost').furthest?.name, expected[0]);
     }
+  });
+
+  it('is offered at the point that the data came from, until the new cluster ID has a window', () => {
+    const { clusterID = '' } = setup(GONE);
+    const past = { id: 'o0', at: since, uri: `${uri}?latest&clusterID=b0`, lostClusterID: 'b0', clusterID };
+    const recovery = { ...past, revisionBefore: '6', revisionAfter: '7' };
+    const verified = { at: since, revision: '6', keys: '1', sha256: '' };
+    const restore = { ...past, restore: 'r', restoreUID: 'u', outcome: 'Complete', since, verified } as const;
+    const first = (change: Change): string =>
+      recoveryAdvice(setup(GONE, { archive: { location }, snapshots: [snapshot('old', 1n)], ...change }))?.details
+        ?.recoveryOptions?.[0]?.spec ?? '';
+    for (const status of [{ recovered: [recovery] }, { pastRestores: [restore] }]) {
+      assert.match(first({ status }), /archive: {revision: "6", clusterID: "b0"}/);
+      assert.match(first({ status, archive: archiveAt('12') }), /latest: true/);
+    }
+    for (const other of [{ uri: 's3://other/a?latest&clusterID=b0' }, { clusterID: 'b1' }])
+      assert.match(first({ status: { recovered: [{ ...recovery, ...other }] } }), /snapshot: "old"/);
   });
 
   it('is offered without a revision if the state of the archive is unknown', () => {

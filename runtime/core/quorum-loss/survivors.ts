@@ -3,7 +3,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
-import { archivedRevisions, isRevision } from '../store/sources.ts';
+import { archivedRevisions, historyInURI, isRevision } from '../store/sources.ts';
 import { locationName } from '../store/stores.ts';
 
 export type Survivor = {
@@ -76,13 +76,39 @@ export const findSnapshots = (s: ClusterState): readonly KnownSnapshot[] =>
   (s.observed.snapshots ?? []).filter((snapshot) => isOwnSnapshot(s, snapshot)).toSorted(byRevision);
 
 /** The end of the newest restorable window. It is a lower bound, because the archiver may have stored more since. */
-export type ArchiveEnd = { readonly uri: string; readonly revision: bigint; readonly time: string };
+export type ArchiveEnd = {
+  readonly uri: string;
+  readonly revision: bigint;
+  readonly time: string;
+  /** Set if this is instead the exact point in an earlier history that the cluster's data came from. */
+  readonly earlierID?: string;
+};
 
-/** Undefined unless the cluster's archive is known to have restorable data of this cluster ID. */
-export const findArchiveEnd = ({ observed: { archive }, clusterID }: ClusterState): ArchiveEnd | undefined => {
-  const last = archive?.status?.clusterID === clusterID ? archive?.status?.windows?.at(-1) : undefined;
-  return archive === undefined || last === undefined || !isRevision(last.toRevision)
+/** The point in the cluster's own archive from which a recovery or restore created this cluster ID. */
+const findArchiveOrigin = ({ observed: { archive }, quorum, clusterID }: ClusterState): ArchiveEnd | undefined => {
+  const { recovered = [], pastRestores = [] } = quorum?.status ?? {};
+  const origin = [
+    ...recovered.map((one) => ({ ...one, revision: one.revisionBefore, time: one.lost?.since })),
+    ...pastRestores.map((one) => ({ ...one, revision: one.verified?.revision, time: one.verified?.time })),
+  ].find((one) => one.clusterID === clusterID);
+  if (archive === undefined || origin === undefined || !isRevision(origin.revision)) return undefined;
+  const earlierID = historyInURI(origin.uri, archive.location);
+  return earlierID === undefined
     ? undefined
+    : {
+        uri: locationName(archive.location),
+        revision: BigInt(origin.revision),
+        time: origin.time ?? origin.at,
+        earlierID,
+      };
+};
+
+/** A new cluster ID has no window until its first base snapshot, so this falls back to the origin of its data. */
+export const findArchiveEnd = (s: ClusterState): ArchiveEnd | undefined => {
+  const { archive } = s.observed;
+  const last = archive?.status?.clusterID === s.clusterID ? archive?.status?.windows?.at(-1) : undefined;
+  return archive === undefined || last === undefined || !isRevision(last.toRevision)
+    ? findArchiveOrigin(s)
     : { uri: locationName(archive.location), revision: BigInt(last.toRevision), time: last.to };
 };
 

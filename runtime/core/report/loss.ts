@@ -82,6 +82,9 @@ export const buildLossStatus = (
     loss,
     ...(survivors === undefined || survivors.length === 0 ? {} : { survivors }),
     ...(snapshots.length === 0 ? {} : { snapshots }),
-    ...omitUndefined({ archive: archive && { ...archive, revision: String(archive.revision) }, furthest }),
+    ...omitUndefined({
+      archive: archive && { uri: archive.uri, revision: String(archive.revision), time: archive.time },
+      furthest,
+    }),
   };
 };

@@ -15,7 +15,7 @@ import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { describePoint } from '../store/sources.ts';
 import { findClusterBlocker, findRestoreBlocker, type Restoring } from './restores.ts';
-import { seedFailure } from './seed-failures.ts';
+import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
 
 export type RestoreObserved = {
   readonly now: Instant;
@@ -116,7 +116,7 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
       phase: 'Verifying',
       reason: problem === undefined ? 'RestoreVerifying' : seedFailure(problem),
       message:
-        problem ??
+        (problem && withoutRepeatedReason(problem)) ??
         `restoring ${of.uri} to a new volume of ${of.target} and verifying it there; the cluster keeps serving its current data`,
     };
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { seedFailure } from './seed-failures.ts';
+import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
 
 describe('the reason for a seed failure', () => {
   test("is derived from the prefix of the agent's message", () => {
@@ -42,4 +42,9 @@ describe('the reason for a seed failure', () => {
       assert.equal(seedFailure(message), 'SeedingFailed', message);
     }
   });
+});
+
+test('a message does not repeat its reason', () => {
+  assert.equal(withoutRepeatedReason('fetch ended with 1: ArchiveTargetUnavailable: a gap'), 'a gap');
+  assert.equal(withoutRepeatedReason('fetch ended with 1: ENOSPC: full'), 'fetch ended with 1: ENOSPC: full');
 });

@@ -36,7 +36,13 @@ export const SEED_FAILURES: readonly Reason[] = [
 ];
 
 /** The message has the form `STEP ended with 1: Reason: …`. */
-const parsePrefix = (message: string): string | undefined => /^\S+ ended with \d+: ([A-Za-z]+): /.exec(message)?.[1];
+const PREFIX = /^\S+ ended with \d+: ([A-Za-z]+): /;
+
+const parsePrefix = (message: string): string | undefined => PREFIX.exec(message)?.[1];
+
+/** Drops the step and prefix if they only repeat the reason that is shown next to the message. */
+export const withoutRepeatedReason = (message: string): string =>
+  parsePrefix(message) === seedFailure(message) ? message.replace(PREFIX, '') : message;
 
 export const seedFailure = (message: string | undefined): Reason => {
   if (message === undefined) return 'SeedingFailed';

@@ -11,7 +11,7 @@ import type { MemoryFill, ObjectName, Step } from '../cluster/steps.ts';
 import { restartConfig } from '../pods/member-config.ts';
 import { checkMemberSpecs, isTerminal, placement, wasBegun } from '../pods/member-predicates.ts';
 import { isTerminatingOnUnavailableNode, type NodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
-import { seedFailure } from './seed-failures.ts';
+import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
 import { parseSeedReport, type SeedReport, seedPodName } from './seeding.ts';
 
 /**
@@ -98,7 +98,7 @@ export const awaitSeed = (
   if (isTerminal(seed)) {
     const reason = seedFailure(problem);
     const requeueAfterMs = BAD_SNAPSHOT_REASONS.includes(reason) ? BAD_SNAPSHOT_RETRY_MS : SEED_RETRY_MS;
-    const why = `Pod ${seed.name}: ${problem ?? 'terminated without a report'}${hint}`;
+    const why = `Pod ${seed.name}: ${withoutRepeatedReason(problem ?? 'terminated without a report')}${hint}`;
     // Folding an archive can take longer than the delay, which would leave no time to report the failure.
     return s.observed.now - (seed.seed?.failedAt ?? seed.createdAt) < requeueAfterMs
       ? wait(reason, why, RETRY_MS)
@@ -106,7 +106,7 @@ export const awaitSeed = (
   }
   return problem === undefined
     ? wait(messages.reason, messages.filling, RETRY_MS)
-    : wait(seedFailure(problem), `Pod ${seed.name}: ${problem}${hint}`, RETRY_MS);
+    : wait(seedFailure(problem), `Pod ${seed.name}: ${withoutRepeatedReason(problem)}${hint}`, RETRY_MS);
 };
 
 /**
@@ -164,6 +164,7 @@ export const awaitStart = (
     };
   }
   const problem = pod.container.state === 'running' ? undefined : pod.seed?.problem;
-  if (problem !== undefined) return wait(seedFailure(problem), `Pod ${pod.name}: ${problem}`, RETRY_MS);
+  if (problem !== undefined)
+    return wait(seedFailure(problem), `Pod ${pod.name}: ${withoutRepeatedReason(problem)}`, RETRY_MS);
   return isLeading ? status : wait(messages.reason, messages.starting, STARTING_RECHECK_MS);
 };

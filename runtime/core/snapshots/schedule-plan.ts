@@ -264,7 +264,7 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
   }
   const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
-    const message = `the last successful snapshot, ${newest.name}, is from cluster ${newest.status.clusterID}; no snapshot of cluster ${clusterID} has been taken yet`;
+    const message = `the last successful snapshot, ${newest.name}, is from cluster ${newest.status.clusterID}; no scheduled snapshot of cluster ${clusterID} has been taken yet`;
     return { status: 'Unknown', reason: 'BackupPending', message };
   }
   // Suspending the schedule is not an error, but the data may have changed since unless the cluster is paused.

@@ -71,6 +71,14 @@ const targetQuery = ({ time, revision, clusterID }: ArchiveTarget): string => {
 export const sourceURI = (location: StoreLocation): string =>
   `${locationName(location)}${location.archive === undefined ? '' : targetQuery(location.archive)}`;
 
+/** The cluster ID that a {@link sourceURI} selects, or undefined if it refers to anything but this archive. */
+export const historyInURI = (uri: string | undefined, archive: StoreLocation): string | undefined => {
+  const start = `${locationName(archive)}?`;
+  return uri?.startsWith(start)
+    ? (new URLSearchParams(uri.slice(start.length)).get('clusterID') ?? undefined)
+    : undefined;
+};
+
 /**
  * Identifies a source as the user wrote it, or returns undefined if it is invalid. For the cluster's own archive this is
  * only the target, so that a change to the backup settings does not count as a new confirmation.
