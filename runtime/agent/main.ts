@@ -175,7 +175,11 @@ program
   .option('--volume <directory>', 'mount path of the volume, if the archive is stored on one', STORE_MOUNT)
   .option('--keys <directory>', 'mount path of the encryption keys, if the archive is encrypted', KEYS_MOUNT)
   .option('--port <number>', 'HTTP port for status reports', Number, AGENT_PORT)
-  .action(archiveCommand);
+  .action(async (options: { volume: string; keys: string; port: number }) => {
+    await archiveCommand(options);
+    // Connections to members that are gone would keep the process alive, while its successor waits for the volume.
+    process.exit(0);
+  });
 
 program
   .command('history')

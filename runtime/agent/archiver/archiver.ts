@@ -36,7 +36,7 @@ export type Archiver = {
 };
 
 const UPLOAD_RETRY_MS = { min: 250, max: 5_000 };
-const BASE_CHECK_MS = [2_000, 300_000] as const;
+const BASE_CHECK_MS = [1_000, 300_000] as const;
 const MAINTENANCE_INTERVAL_MS = 600_000;
 
 const pauseAfterStoreError = ({ clock, problems, signal }: ArchiverContext): Promise<void> =>

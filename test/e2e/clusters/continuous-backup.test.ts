@@ -8,6 +8,7 @@ import { waitUntilArchived } from '../archive.ts';
 import { put, read } from '../client.ts';
 import { condition, etcdCluster, getCluster, podsOf, ready } from '../etcd-cluster.ts';
 import { pluginEntry } from '../forecast.ts';
+import { recordHistory } from '../history.ts';
 import { reachable } from '../identity.ts';
 import { allKinds, connected, inNamespace } from '../namespace.ts';
 import { restoreOf, waitForProof, waitForRestore } from '../snapshots.ts';
@@ -18,7 +19,7 @@ const { cluster } = await connected();
 test(
   'a write is found in the history of the archive, and undone by a restore',
   { skip: !cluster.local && 'needs to reach the Pods of the local cluster' },
-  inNamespace('continuous', async (ns) => {
+  inNamespace('continuous', async (ns, t) => {
     const volume = {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -47,10 +48,19 @@ test(
     const proof = await waitForProof(ns, snapshot, 'once');
     assert.deepEqual([proof.result, proof.archive?.result], ['Passed', 'Equal'], JSON.stringify(proof));
 
+    await using pods = await recordHistory(ns.kube, allKinds.pods, { namespace: ns.namespace });
     await ns.apply(restoreOf('back', clusterID, { archive: { revision: '2' } }));
-    const { verified } = await waitForRestore(ns, 'back', 'Complete');
+    const { verified, servedAt = '' } = await waitForRestore(ns, 'back', 'Complete');
     assert.match(verified?.hash ?? '', /at revision 2$/);
     assert.equal(await read(ns, await member(), '/app/key'), 'good');
-    assert.equal((await waitUntilArchived(ns)).windows.length, 1, 'the restored cluster is archived too');
+    const { windows } = await waitUntilArchived(ns);
+    assert.equal(windows.length, 1, 'the restored cluster is archived too');
+    const containers = pods.events.flatMap(({ object }) => object.status?.containerStatuses ?? []);
+    const killed = containers.filter(
+      ({ name, state }) =>
+        name === 'archiver' && state?.terminated?.exitCode === 137 && state.terminated.reason === 'Error',
+    );
+    assert.deepEqual(killed, [], 'the old archiver exits on SIGTERM, because the new one waits for the volume');
+    t.diagnostic(`its window began ${Date.parse(windows[0]?.from ?? '') - Date.parse(servedAt)} ms after the restore`);
   }),
 );
