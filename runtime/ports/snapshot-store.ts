@@ -40,7 +40,10 @@ export type SnapshotStore = {
    * because they may be the user's protection against a compromised credential.
    */
   remove(key: string, call?: StoreCall): Promise<{ readonly keptAsVersion: boolean }>;
-  /** Deletes what interrupted uploads have left in a directory, if they were started before the given time. */
+  /**
+   * Deletes what interrupted uploads have left in a directory, if they were started before the given time. MinIO cannot
+   * list them by directory, but deletes them itself after a day.
+   */
   removeUnfinished(directory: string, before: number, call?: StoreCall): Promise<void>;
   close(): void;
 };

@@ -19,7 +19,11 @@ const digest = async (bytes: AsyncIterable<Uint8Array>): Promise<string> => {
 const assertFailsWith = (work: Promise<unknown>, reason: StoreErrorReason): Promise<void> =>
   assert.rejects(work, (error) => error instanceof StoreError && error.reason === reason);
 
-export const storeContract = (name: string, open: () => Promise<SnapshotStore>): void => {
+export const storeContract = (
+  name: string,
+  open: () => Promise<SnapshotStore>,
+  { listsUploadsByPrefix = true } = {},
+): void => {
   describe(`snapshot store: ${name}`, () => {
     const basePrefix = `contract-${randomBytes(4).toString('hex')}/`;
     const key = (name_: string): string => `${basePrefix}${name_}`;
@@ -57,7 +61,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       const put = (name: string, before: number) =>
         store.put(key(`unfinished/${name}`), interrupted(before), { owner: 'a' });
       await put('recent', Date.now() - 3_600_000);
-      await assert.rejects(put('old', Date.now() + 3_600_000), StoreError);
+      if (listsUploadsByPrefix) await assert.rejects(put('old', Date.now() + 3_600_000), StoreError);
       const left = await Array.fromAsync(store.list(key('unfinished/')), (object) => object.key);
       assert.deepEqual(left, [key('unfinished/recent')]);
       store.close();
