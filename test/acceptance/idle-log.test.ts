@@ -9,10 +9,10 @@ import { isBehind } from '../../runtime/core/members/commit-entry.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
-import type { MemberAddress, StartOptions } from './etcd-lab.ts';
-import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
-import { buildConfig, freeAddress } from './etcd-real.ts';
-import { eventually } from './eventually.ts';
+import type { MemberAddress, StartOptions } from '../contract/etcd-lab.ts';
+import { type EtcdProcess, EtcdWorkbench } from '../contract/etcd-process.ts';
+import { buildConfig, freeAddress } from '../contract/etcd-real.ts';
+import { eventually } from '../contract/eventually.ts';
 
 /** etcd keeps 5,000 log entries for lagging members. A member that is further behind receives a snapshot. */
 const ENTRIES = 12_000;
