@@ -112,9 +112,9 @@ test('the limits on stores apply to an archive source, which may have no store',
   const limits = { secrets: [], storeEndpoints: [], storeIdentities: [], serviceAccounts: [] };
   await enforce(policy('stores', { limits }));
   for (const [fields, count] of [
-    [{}, 0],
     [{ encryption: { keySecretRef: { name: 'vault' } } }, 1],
     [store({ key: 'demo_archive', serviceAccountName: 'admin' }), 3],
+    [{}, 0],
   ] as const) {
     const recovery = { source: { ...fields, archive: { latest: true } }, clusterID: 'c1', acceptDataLoss: true };
     for (const [kind, spec] of [
@@ -123,7 +123,9 @@ test('the limits on stores apply to an archive source, which may have no store',
     ] as const) {
       const violations = findViolations(limits, kind, { now: spec, was: {}, namespace: 'default' });
       assert.equal(violations.length, count);
-      const { code, body } = await dryRunCreate({ ...etcdCluster({}), kind, spec }, `${kind.toLowerCase()}s`);
+      const create = () => dryRunCreate({ ...etcdCluster({}), kind, spec }, `${kind.toLowerCase()}s`);
+      // Each kind has its own admission policy, and `enforce` waits only for that of EtcdClusters.
+      const { code, body } = await (count === 0 ? create() : waitForRejection(create));
       assert.equal(code, count === 0 ? 201 : 403, body.message);
       for (const violation of violations) assert.ok(body.message.includes(violation), body.message);
     }
