@@ -79,10 +79,31 @@ const waitForRejection = async (request: () => Promise<ApiResponse>): Promise<Ap
   }
 };
 
+/**
+ * Waits until the API server has compiled every admission policy, without making it evaluate one of them: 1.30.3 can
+ * crash with "concurrent map read and map write" if it evaluates a policy with variables while it compiles another.
+ */
+const waitUntilCompiled = async (): Promise<void> => {
+  const group = '/apis/admissionregistration.k8s.io/v1';
+  const metadata = { name: 'compiled-last' };
+  const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['podtemplates'] };
+  await server.request('POST', `${group}/validatingadmissionpolicies`, {
+    metadata,
+    spec: { matchConstraints: { resourceRules: [rule] }, validations: [{ expression: 'false', reason: 'Forbidden' }] },
+  });
+  await server.request('POST', `${group}/validatingadmissionpolicybindings`, {
+    metadata,
+    spec: { policyName: metadata.name, validationActions: ['Deny'] },
+  });
+  const probe = { metadata, template: { spec: { containers: [{ name: 'probe', image: 'probe' }] } } };
+  await waitForRejection(() => server.request('POST', '/api/v1/namespaces/default/podtemplates?dryRun=All', probe));
+};
+
 before(async () => {
   server = await startApiServer();
   await server.define(...(await definitions(root)));
   await server.kubectl('apply', '-f', join(root, 'deploy/policy/admission.gen.yaml'));
+  await waitUntilCompiled();
 });
 after(async () => {
   await server[Symbol.asyncDispose]();
