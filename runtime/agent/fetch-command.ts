@@ -5,6 +5,7 @@ import { RESTORE_REQUEST_ENV } from '../core/restore/seeding.ts';
 import { fetchArchive } from './archive/fetch-archive.ts';
 import { explainUnreadable, type Fetched, type FetchRequest, fetchSnapshot, loadSourceKeys } from './fetch-snapshot.ts';
 import { openStore } from './open-store.ts';
+import { readRequest } from './read-request.ts';
 import { writeTokenKey } from './root-token.ts';
 
 export const fetchCommand = async (
@@ -12,9 +13,7 @@ export const fetchCommand = async (
   result: string,
   mounts: { readonly volume: string; readonly keys: string },
 ): Promise<Fetched> => {
-  const order = JSON.parse(process.env[RESTORE_REQUEST_ENV] ?? 'null') as FetchRequest | null;
-  if (order === null)
-    throw new Error(`${RESTORE_REQUEST_ENV} is not set: this command runs only in a Pod that seeds a volume`);
+  const order = readRequest<FetchRequest>(RESTORE_REQUEST_ENV, 'this command runs only in a Pod that seeds a volume');
   const store = await openStore(order.source, mounts.volume);
   try {
     const keys = await loadSourceKeys(order.source, mounts.keys);

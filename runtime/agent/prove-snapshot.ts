@@ -20,6 +20,7 @@ import { compareData } from './compare-data.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
 import { measureSpace } from './measure-space.ts';
 import { openStore } from './open-store.ts';
+import { readRequest } from './read-request.ts';
 import { withRootToken, writeTokenKey } from './root-token.ts';
 import { loadKeysFor } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
@@ -128,9 +129,7 @@ export const fetchProof = async (order: ProofRequest, store: SnapshotStore, work
 };
 
 export const fetchToProve = async (work: string): Promise<undefined> => {
-  const order = JSON.parse(process.env[PROOF_REQUEST_ENV] ?? 'null') as ProofRequest | null;
-  if (order === null)
-    throw new Error(`${PROOF_REQUEST_ENV} is not set: this command runs only in the Job of a restore test`);
+  const order = readRequest<ProofRequest>(PROOF_REQUEST_ENV, 'this command runs only in the Job of a restore test');
   const store = await openStore(order.source);
   try {
     await fetchProof(order, store, work);

@@ -7,6 +7,7 @@ import type { SnapshotStore } from '../ports/snapshot-store.ts';
 import { withDigest } from './digest-stream.ts';
 import { decryptStream } from './encryption.ts';
 import { openStore } from './open-store.ts';
+import { readRequest } from './read-request.ts';
 import { loadKeysFor } from './snapshot-keys.ts';
 
 /**
@@ -37,8 +38,7 @@ export async function* streamVerifiedSnapshot(
 }
 
 export const sendCommand = async (): Promise<void> => {
-  const order = JSON.parse(process.env[SEND_REQUEST_ENV] ?? 'null') as SendRequest | null;
-  if (order === null) throw new Error(`${SEND_REQUEST_ENV} is not set: use kubectl etcd snapshot download`);
+  const order = readRequest<SendRequest>(SEND_REQUEST_ENV, 'use kubectl etcd snapshot download');
   const store = await openStore(order.location);
   try {
     await pipeline(streamVerifiedSnapshot(order, store), process.stdout);

@@ -14,6 +14,7 @@ import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/
 import { applyRetention, type RetentionRequest } from './apply-retention.ts';
 import { readMemberCredentials } from './member-credentials.ts';
 import { openStore } from './open-store.ts';
+import { readRequest } from './read-request.ts';
 import { loadKeysFor } from './snapshot-keys.ts';
 import { type Progress, takeSnapshot } from './take-snapshot.ts';
 
@@ -71,9 +72,10 @@ export const snapshotCommand = async ({
   readonly keys: string;
   readonly port: number;
 }): Promise<number> => {
-  const order = JSON.parse(process.env[SNAPSHOT_REQUEST_ENV] ?? 'null') as SnapshotRequest | null;
-  if (order === null)
-    throw new Error(`${SNAPSHOT_REQUEST_ENV} is not set: this command runs only in the Job of an EtcdSnapshot`);
+  const order = readRequest<SnapshotRequest>(
+    SNAPSHOT_REQUEST_ENV,
+    'this command runs only in the Job of an EtcdSnapshot',
+  );
   let progress: Progress = { bytes: 0n, expected: 0n };
   let streaming: number | undefined;
   const server = createServer((_, response) => {

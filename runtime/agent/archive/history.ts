@@ -12,6 +12,7 @@ import {
 } from '../../core/archive/windows.ts';
 import { HISTORY_REQUEST_ENV, type HistoryRequest } from '../../core/store/archive.ts';
 import { openStore } from '../open-store.ts';
+import { readRequest } from '../read-request.ts';
 import { loadKeysFor } from '../snapshot-keys.ts';
 import { ArchiveStore, isUnreadable } from './archive-store.ts';
 import type { RevisionRecord } from './records.ts';
@@ -77,8 +78,7 @@ export const readHistory = async (archive: ArchiveStore, query: HistoryQuery): P
 };
 
 export const historyCommand = async (): Promise<History> => {
-  const request = JSON.parse(process.env[HISTORY_REQUEST_ENV] ?? 'null') as HistoryRequest | null;
-  if (request === null) throw new Error(`${HISTORY_REQUEST_ENV} is not set: use kubectl etcd history`);
+  const request = readRequest<HistoryRequest>(HISTORY_REQUEST_ENV, 'use kubectl etcd history');
   const { location, clusterID } = request;
   const store = await openStore(location);
   try {

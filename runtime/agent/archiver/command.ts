@@ -5,6 +5,7 @@ import { systemClock } from '../../adapters/system-clock.ts';
 import { ARCHIVER_REQUEST_ENV, type ArchiverRequest } from '../../core/store/archive.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
+import { readRequest } from '../read-request.ts';
 import { loadKeysFor } from '../snapshot-keys.ts';
 import { startArchiver } from './archiver.ts';
 import type { Log } from './context.ts';
@@ -21,9 +22,7 @@ export const archiveCommand = async (options: {
   readonly keys: string;
   readonly port: number;
 }): Promise<void> => {
-  const request = JSON.parse(process.env[ARCHIVER_REQUEST_ENV] ?? 'null') as ArchiverRequest | null;
-  if (request === null)
-    throw new Error(`${ARCHIVER_REQUEST_ENV} is not set: this command runs only in the archiver's Pod`);
+  const request = readRequest<ArchiverRequest>(ARCHIVER_REQUEST_ENV, "this command runs only in the archiver's Pod");
   const stopping = new AbortController();
   process.once('SIGTERM', () => stopping.abort());
   const store = await openStore(request.location, options.volume);
