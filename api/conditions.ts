@@ -19,6 +19,8 @@ const READY =
   'All members are serving and match the spec, each accepts new TLS connections, and etcd enforces the requested TLS and authentication.';
 const CERTIFICATES_VALID =
   "Every certificate is valid by etcd's rules, and no handshake with a member fails. Only with TLS.";
+const PLACEMENT_HEALTHY =
+  'No single node or zone holds so many voters that its loss would cost the quorum. It does not affect Ready.';
 const BACKUP_HEALTHY = 'There is a good snapshot that is recent enough, and the last restore test passed.';
 
 export const CONDITIONS = {
@@ -28,6 +30,7 @@ export const CONDITIONS = {
     ...PROJECTED,
     Accepted: 'The spec is applied as written. False if, for example, etcd cannot move to the requested version.',
     CertificatesValid: CERTIFICATES_VALID,
+    PlacementHealthy: PLACEMENT_HEALTHY,
     BackupHealthy: `${BACKUP_HEALTHY} Only with spec.backup.`,
     ExternalServiceReady:
       'The external Service has an address and routes to the members, and the server certificate has its names. Only with spec.externalService. It does not affect Ready.',
@@ -40,6 +43,7 @@ export const CONDITIONS = {
     Synced: 'The controller can reach the cluster, and the API server and etcd accept its requests.',
     ...PROJECTED,
     CertificatesValid: CERTIFICATES_VALID,
+    PlacementHealthy: PLACEMENT_HEALTHY,
     SecurityEnforced:
       'Every member enforces the TLS and authentication that the spec requests. Only if it requests any.',
   },

@@ -16,6 +16,16 @@ export const REASONS = {
   PodsNotReady:
     'etcd has quorum, but Kubernetes reports most Pods as not ready, so the Service does not route clients to them. Check the nodes of these Pods.',
   Paused: 'replicas is 0, so no Pods are running. Member identities and volumes are kept. Increase replicas to resume.',
+  ClusterSuspended:
+    'spec.suspend is true, so the operator neither changes nor repairs the members. Remove the field to resume.',
+
+  // Placement
+  MembersSpread: 'The cluster keeps its quorum if any one node or zone is lost.',
+  QuorumOnOneNode:
+    'Losing the node in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
+  QuorumInOneZone:
+    'Losing the zone in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
+  PlacementUnknown: 'The node of a voter is not known, for example because its Pod is not scheduled. Wait.',
 
   // In progress
   Creating:
@@ -59,6 +69,10 @@ export const REASONS = {
   // Takeover of an existing cluster
   TakingOver:
     'New members are joining the existing cluster and its old members are being removed. Wait; status.oldMembers shows how many remain.',
+  AdoptedInPlace:
+    'The members of a StatefulSet were adopted in place and serve the clients. The EtcdMembers stay empty until a repair or a spec change replaces those members.',
+  OldMemberDown:
+    'A member that was adopted in place is not serving. Check its Pod. If it does not recover, all adopted members are replaced.',
   TakeoverBlocked:
     'The cluster in spec.takeover cannot be taken over in its current state, and has not been modified. Follow the instructions in the message.',
   TakeoverConsent:

@@ -10,7 +10,15 @@ import { schemaToYaml } from './schema-yaml.ts';
  * Fields that a policy cannot default. A default for `replicas` would have no effect: autoscalers need the field, so
  * the API server sets it on every EtcdCluster. The names in `externalService` belong to one cluster.
  */
-const NON_DEFAULTABLE_FIELDS = ['version', 'replicas', 'bootstrap', 'recovery', 'takeover', 'externalService'];
+const NON_DEFAULTABLE_FIELDS = [
+  'version',
+  'replicas',
+  'bootstrap',
+  'recovery',
+  'takeover',
+  'suspend',
+  'externalService',
+];
 
 const defaultableFieldPrefix = new RegExp(`\\bspec\\.(?!(?:${NON_DEFAULTABLE_FIELDS.join('|')})\\b)(?=[a-z])`, 'g');
 

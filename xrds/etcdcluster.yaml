@@ -450,8 +450,28 @@ spec:
                   type: object
                   description: >-
                     Takes over a running etcd cluster and its data without downtime: new members join it, then the old
-                    members are removed. Has no effect once the takeover is complete.
+                    members are removed. With mode InPlace, the old members keep running until they have to change.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.mode) || self.mode != 'InPlace' || has(self.statefulSet)"
+                      message: spec.takeover.mode InPlace adopts the Pods of a StatefulSet; set spec.takeover.statefulSet to its name
+                    - rule: '!has(self.statefulSet) || has(self.service)'
+                      message: spec.takeover.statefulSet requires spec.takeover.service; set it to the StatefulSet's serviceName
                   properties:
+                    mode:
+                      type: string
+                      enum: [Join, InPlace]
+                      description: >-
+                        Join, the default, replaces the old members at once. InPlace adopts them without restarting a Pod
+                        or copying data, and replaces them only when one fails or a spec change requires new Pods or
+                        volumes.
+                    statefulSet:
+                      type: string
+                      minLength: 1
+                      maxLength: 61
+                      description: >-
+                        StatefulSet that runs the old members. The operator adds its Pods to the client Service and the
+                        PodDisruptionBudget, scales it down as they are replaced, and then points their DNS names at the
+                        client Service for as long as this field is set.
                     service:
                       type: string
                       minLength: 1
@@ -2695,6 +2715,12 @@ spec:
                           message: >-
                             spec.image.repository must be an image repository without a tag or digest, such as
                             registry.example.org/mirror/etcd; the tag comes from spec.version
+                suspend:
+                  type: boolean
+                  description: >-
+                    Suspends all of the operator's actions on this cluster's members, including repairs, for manual
+                    maintenance. The members keep running and the status stays up to date. To stop the members instead,
+                    set replicas to 0.
                 progressDeadlineSeconds:
                   type: integer
                   format: int32

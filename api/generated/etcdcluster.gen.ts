@@ -24,6 +24,10 @@ export type EtcdClusterBackupDestinationS3ServerSideEncryptionMode = 'AES256' | 
  */
 export type EtcdClusterBootstrapRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
+ * Join, the default, replaces the old members at once. InPlace adopts them without restarting a Pod or copying data, and replaces them only when one fails or a spec change requires new Pods or volumes.
+ */
+export type EtcdClusterTakeoverMode = 'Join' | 'InPlace';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdClusterRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -501,9 +505,17 @@ export interface EtcdClusterBootstrap {
   restore?: EtcdClusterBootstrapRestore;
 }
 /**
- * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. Has no effect once the takeover is complete.
+ * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. With mode InPlace, the old members keep running until they have to change.
  */
 export interface EtcdClusterTakeover {
+  /**
+   * Join, the default, replaces the old members at once. InPlace adopts them without restarting a Pod or copying data, and replaces them only when one fails or a spec change requires new Pods or volumes.
+   */
+  mode?: EtcdClusterTakeoverMode;
+  /**
+   * StatefulSet that runs the old members. The operator adds its Pods to the client Service and the PodDisruptionBudget, scales it down as they are replaced, and then points their DNS names at the client Service for as long as this field is set.
+   */
+  statefulSet?: string;
   /**
    * Service in the same namespace that selects all old members, usually their StatefulSet's headless Service. Defaults to the name of this EtcdCluster, which is the name that cozystack/etcd-operator uses.
    */
@@ -1540,7 +1552,7 @@ export interface EtcdClusterSpec {
    */
   bootstrap?: EtcdClusterBootstrap;
   /**
-   * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. Has no effect once the takeover is complete.
+   * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. With mode InPlace, the old members keep running until they have to change.
    */
   takeover?: EtcdClusterTakeover;
   /**
@@ -1641,6 +1653,10 @@ export interface EtcdClusterSpec {
    * The etcd container image.
    */
   image?: EtcdClusterImage;
+  /**
+   * Suspends all of the operator's actions on this cluster's members, including repairs, for manual maintenance. The members keep running and the status stays up to date. To stop the members instead, set replicas to 0.
+   */
+  suspend?: boolean;
   /**
    * Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600.
    */

@@ -11,6 +11,10 @@ export type EtcdQuorumMedium = '' | 'Memory';
  */
 export type EtcdQuorumRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
+ * Whether the old members are replaced at once or adopted.
+ */
+export type EtcdQuorumTakeoverMode = 'Join' | 'InPlace';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdQuorumRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -239,6 +243,14 @@ export interface EtcdQuorumRestore {
  * The etcd cluster to take over, and the user's confirmation.
  */
 export interface EtcdQuorumTakeover {
+  /**
+   * Whether the old members are replaced at once or adopted.
+   */
+  mode?: EtcdQuorumTakeoverMode;
+  /**
+   * Name of the StatefulSet that runs the old members.
+   */
+  statefulSet?: string;
   /**
    * Name of the Service that selects all old members.
    */
@@ -685,6 +697,10 @@ export interface EtcdQuorumSpec {
    */
   medium: EtcdQuorumMedium;
   /**
+   * Whether the controller only reports the status and changes nothing.
+   */
+  suspend?: boolean;
+  /**
    * Seconds after which an unfinished change is reported as DeadlineExceeded.
    */
   progressDeadlineSeconds?: number;
@@ -727,9 +743,43 @@ export interface EtcdQuorumSpec {
    */
   resourceRefs?: EtcdQuorumResourceRef[];
 }
+/**
+ * The member spec that the old members are assumed to match. Only with mode InPlace.
+ */
+export interface EtcdQuorumTakingOverAdoptedSpec {
+  /**
+   * Name of the EtcdMember whose spec is recorded.
+   */
+  member: string;
+  /**
+   * Hash of its Pod template.
+   */
+  templateHash: string;
+  /**
+   * Hash of the fields that require a new Pod.
+   */
+  restartHash: string;
+  /**
+   * Its storage class and volume size.
+   */
+  volume?: string;
+}
+/**
+ * The StatefulSet that runs the old members.
+ */
+export interface EtcdQuorumTakingOverStatefulSet {
+  /**
+   * Name of the StatefulSet.
+   */
+  name: string;
+  /**
+   * The size to which the controller has scaled it down so far.
+   */
+  replicas: number;
+}
 export interface EtcdQuorumTakingOverSnapshotFrom {
   /**
-   * Name of the Certificate.
+   * Name of its Pod.
    */
   member: string;
   /**
@@ -746,6 +796,18 @@ export interface EtcdQuorumTakingOverOldMember {
    * etcd member name.
    */
   name: string;
+  /**
+   * Name of its Pod. Only with spec.takeover.statefulSet.
+   */
+  pod?: string;
+  /**
+   * Whether it serves clients through the client Service. Only with spec.takeover.statefulSet.
+   */
+  ready?: boolean;
+  /**
+   * When it stopped responding. Only with spec.takeover.statefulSet.
+   */
+  downSince?: string;
 }
 /**
  * The takeover in progress, recorded before the first new member joins.
@@ -767,6 +829,22 @@ export interface EtcdQuorumTakingOver {
    * The value of spec.takeover.peerAutoTLS that was validated before the takeover started.
    */
   peerAutoTLS?: boolean;
+  /**
+   * Whether the old members are adopted in place, so that no new member is needed.
+   */
+  inPlace?: boolean;
+  /**
+   * The lowest revision of an old member at that time. One with a lower revision has lost its data.
+   */
+  revision?: string;
+  /**
+   * The member spec that the old members are assumed to match. Only with mode InPlace.
+   */
+  adoptedSpec?: EtcdQuorumTakingOverAdoptedSpec;
+  /**
+   * The StatefulSet that runs the old members.
+   */
+  statefulSet?: EtcdQuorumTakingOverStatefulSet;
   /**
    * Old members to take snapshots from until a new member is ready.
    */

@@ -49,6 +49,7 @@ spec:
                 replicas: {type: integer, format: int32, minimum: 0, maximum: 9, description: Desired number of voters.}
                 version: {type: string, maxLength: 32, pattern: '^\d+\.\d+\.\d+$', description: Desired etcd version.}
                 medium: {type: string, enum: ["", Memory], description: 'Empty for volumes, Memory for tmpfs.'}
+                suspend: {type: boolean, description: Whether the controller only reports the status and changes nothing.}
                 progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded.}
                 restore:
                   type: object
@@ -130,6 +131,8 @@ spec:
                   type: object
                   description: The etcd cluster to take over, and the user's confirmation.
                   properties:
+                    mode: {type: string, enum: [Join, InPlace], description: Whether the old members are replaced at once or adopted.}
+                    statefulSet: {type: string, maxLength: 61, description: Name of the StatefulSet that runs the old members.}
                     service: {type: string, maxLength: 63, description: Name of the Service that selects all old members.}
                     clusterID: {type: string, maxLength: 16, description: ID of the cluster. Unset until the user confirms.}
                     peerAutoTLS: {type: boolean, description: Whether the old members use self-signed peer certificates.}
@@ -393,6 +396,24 @@ spec:
                     since: {type: string, format: date-time, description: When the takeover started.}
                     size: {type: integer, format: int32, description: Number of members at that time.}
                     peerAutoTLS: {type: boolean, description: The value of spec.takeover.peerAutoTLS that was validated before the takeover started.}
+                    inPlace: {type: boolean, description: 'Whether the old members are adopted in place, so that no new member is needed.'}
+                    revision: {type: string, description: The lowest revision of an old member at that time. One with a lower revision has lost its data.}
+                    adoptedSpec:
+                      type: object
+                      description: The member spec that the old members are assumed to match. Only with mode InPlace.
+                      required: [member, templateHash, restartHash]
+                      properties:
+                        member: {type: string, description: Name of the EtcdMember whose spec is recorded.}
+                        templateHash: {type: string, description: Hash of its Pod template.}
+                        restartHash: {type: string, description: Hash of the fields that require a new Pod.}
+                        volume: {type: string, description: Its storage class and volume size.}
+                    statefulSet:
+                      type: object
+                      description: The StatefulSet that runs the old members.
+                      required: [name, replicas]
+                      properties:
+                        name: {type: string, description: Name of the StatefulSet.}
+                        replicas: {type: integer, format: int32, description: The size to which the controller has scaled it down so far.}
                     snapshotFrom:
                       type: array
                       maxItems: 32
@@ -401,7 +422,7 @@ spec:
                         type: object
                         required: [member, url]
                         properties:
-                          member: {type: string, description: Name of the Certificate.}
+                          member: {type: string, description: Name of its Pod.}
                           url: {type: string, description: Client URL of the member.}
                     oldMembers:
                       type: array
@@ -413,6 +434,9 @@ spec:
                         properties:
                           id: {type: string, description: etcd member ID.}
                           name: {type: string, description: etcd member name.}
+                          pod: {type: string, description: Name of its Pod. Only with spec.takeover.statefulSet.}
+                          ready: {type: boolean, description: Whether it serves clients through the client Service. Only with spec.takeover.statefulSet.}
+                          downSince: {type: string, format: date-time, description: When it stopped responding. Only with spec.takeover.statefulSet.}
                 downgradableTo: {type: string, description: "Lower minor version, such as 3.5, to which etcd has migrated every member's data. Members are downgraded only after this is set."}
                 bootstrap:
                   type: object
