@@ -30,6 +30,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'bootstrap',
     'deletion',
     'repair',
+    'placement',
     'pods',
     'cluster',
     'store',

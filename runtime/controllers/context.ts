@@ -15,6 +15,7 @@ import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotsched
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type {
   History,
   Observed,
@@ -58,7 +59,7 @@ export type Caches = {
   /** Volumes retained after their cluster was deleted, indexed by that cluster's name. */
   readonly retainedVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
   readonly budgets: Cache<PodDisruptionBudget>;
-  readonly nodes: Pick<Cache<Node>, 'get'>;
+  readonly nodes: Pick<WatchCache<Node>, 'get' | 'list' | 'onChange'>;
   /** Indexed by `spec.clusterRef`. */
   readonly restores: Cache<EtcdRestore>;
   readonly defrags: Cache<EtcdDefrag>;

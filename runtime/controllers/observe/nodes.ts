@@ -10,12 +10,13 @@ import type {
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
+import { TOPOLOGY_KEYS } from '../../core/placement/domains.ts';
 import { isDrainTaint, isNodeKey, isTopologyKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
-import type { ControllerContext } from '../context.ts';
+import type { Cache, ControllerContext } from '../context.ts';
 
 export type NodeContext = Pick<ControllerContext, 'kube'> & {
-  readonly caches: Pick<ControllerContext['caches'], 'nodes'>;
+  readonly caches: { readonly nodes: Pick<Cache<Node>, 'get'> };
 };
 
 /** Set by the scheduler on an unprovisioned volume to name the node on which its Pod must run. */
@@ -30,14 +31,16 @@ const trimStatus = (node: Stored<Node>): void => {
 
 /** Strips the fields that the controller does not read from a cached Node. */
 export const trimNode = (node: Stored<Node>): void => {
-  const { name, uid, resourceVersion } = node.metadata;
-  const taints = node.spec?.taints?.filter((taint) => taint.key === OUT_OF_SERVICE || isDrainTaint(taint));
+  const { name, uid, resourceVersion, labels } = node.metadata;
   trimStatus(node);
   Object.assign(node, {
-    metadata: { name, uid, resourceVersion },
-    spec: { taints, unschedulable: node.spec?.unschedulable },
+    metadata: { name, uid, resourceVersion, labels },
+    spec: { taints: node.spec?.taints, unschedulable: node.spec?.unschedulable },
   });
 };
+
+export const readZone = (node: Node | undefined): string | undefined =>
+  node?.metadata?.labels?.[TOPOLOGY_KEYS.zone] || undefined;
 
 /** Whether the node is cordoned, or tainted by an autoscaler that is about to remove it. */
 export const isDraining = ({ spec }: Node): boolean =>
@@ -136,7 +139,7 @@ const pickHealthiestNode = (nodes: readonly ObservedNode[]): ObservedNode =>
 
 /**
  * Lists the nodes that can mount a PersistentVolume, or returns undefined if every node can. The list comes from the
- * API server because node affinity selects by labels, which the cache strips. `names` is for messages.
+ * API server because a node that the cache still lacks would count as gone. `names` is for messages.
  */
 export const nodesOfVolume = async (
   kube: Kube,

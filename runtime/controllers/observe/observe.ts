@@ -26,6 +26,7 @@ import { listOldEndpoints, probeOldMembers, trustedOldMembers } from './old-memb
 import { observeOldOperators } from './old-operators.ts';
 import { withOldPeers } from './old-peers.ts';
 import { observedAuth, servingVoters } from './passwords.ts';
+import { observePlaces } from './places.ts';
 import { observedPod } from './pods.ts';
 import { observeRetainedVolumes } from './retained.ts';
 import { observeUnknownMembers } from './unknown-members.ts';
@@ -131,6 +132,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     members:
       membership.known || quorum?.status.clusterID === undefined ? members : await withMetrics(ctx, members, signal),
     ...(unlabelled.known && unlabelled.value.length === 0 ? {} : { unlabelled }),
+    places: observePlaces(ctx.caches.nodes, members.find(({ deleting }) => !deleting)?.spec.template.spec),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
     ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, history, oldMembers, oldOperators: operators }),

@@ -15,7 +15,7 @@ import type { ClusterName, ControllerContext } from '../context.ts';
 import { probeMember } from './etcd-status.ts';
 import { unschedulable } from './helper-pods.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
-import { observeNodeByName } from './nodes.ts';
+import { observeNodeByName, readZone } from './nodes.ts';
 import { observeSeed, podPhase } from './seed-pods.ts';
 
 /** Whether the client Service routes to this Pod. */
@@ -103,6 +103,7 @@ export const observedPod = async (
     phase: podPhase(pod),
     node,
     host,
+    zone: node === undefined ? undefined : readZone(ctx.caches.nodes.get('', node)),
     ip,
     ready: condition('Ready')?.status === 'True',
     unschedulable: unschedulable(pod),

@@ -69,6 +69,14 @@ export type ObservedNode =
   | { readonly is: 'outOfService' }
   | { readonly is: 'gone' };
 
+/** A node that the members' node selector, required node affinity and tolerations allow. */
+export type Place = {
+  readonly node: string;
+  readonly zone?: string | undefined;
+  /** Whether it is ready and accepts new Pods at present. Its free CPU, memory and storage are not known. */
+  readonly available: boolean;
+};
+
 /** A node that can mount a volume. If the PersistentVolume allows several, this is the healthiest one. */
 export type ObservedVolumeNode = {
   /** For messages: `node n2`. */
@@ -102,6 +110,8 @@ export type ObservedPod = {
   readonly node: string | undefined;
   /** The state of that node. Absent if the Pod has no node or its state is not known. */
   readonly host?: ObservedNode | undefined;
+  /** The zone of that node. Absent if the node has no zone label or is not known. */
+  readonly zone?: string | undefined;
   readonly ip: string | undefined;
   readonly ready: boolean;
   /** The scheduler's message while the Pod is unschedulable. */
@@ -457,6 +467,8 @@ export type Observed = {
   readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
   /** Whether the volume exists on one node only. Only looked up if the cluster has exactly one voter. */
   readonly hasLocalVolume?: Fact<boolean> | undefined;
+  /** A sample with every zone and, as far as they exist, more available nodes in each than there are members. */
+  readonly places?: readonly Place[] | undefined;
   readonly budget: ObservedBudget | undefined;
   /** A PodDisruptionBudget with this cluster's name belongs to something else, and the controller leaves it alone. */
   readonly budgetTaken?: true | undefined;

@@ -62,6 +62,13 @@ const excludingTaint = (pod: PodSpec, { spec }: Node): Taint | undefined =>
 export const mayRunOn = (pod: PodSpec, node: Node): boolean =>
   excludingField(pod, node, () => true) === undefined && excludingTaint(pod, node) === undefined;
 
+/** Whether the node accepts the Pod at present, given its cordon and the transient taints that {@link mayRunOn} ignores. */
+export const isSchedulable = (pod: PodSpec, { spec }: Node): boolean =>
+  spec?.unschedulable !== true &&
+  (spec?.taints ?? []).every(
+    (one) => !isDrainTaint(one) && (one.effect === 'PreferNoSchedule' || isTolerated(pod, one)),
+  );
+
 /**
  * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an
  * autoscaler may add a node with other labels and taints, so only the zone and region are considered.
