@@ -341,6 +341,15 @@ export const voterSelector = (cluster: string): Record<string, string> => ({
   [LABELS.role]: ROLE_VOTER,
 });
 
+/** The same, including the Pods of an adopted StatefulSet, whose own selector may need another application name. */
+export const adoptedVoterSelector = (cluster: string): Record<string, string> => ({
+  [LABELS.cluster]: cluster,
+  [LABELS.role]: ROLE_VOTER,
+});
+
+/** The manager of the EndpointSlice that keeps the DNS names of replaced StatefulSet Pods. */
+export const OLD_NAMES_MANAGER = `old-names.${GROUP}`;
+
 /** Selects a cluster's snapshot and archiver Pods, which connect to its members. */
 export const snapshotSelector = (cluster: string): Record<string, string> => ({
   'app.kubernetes.io/name': SNAPSHOT_APP,

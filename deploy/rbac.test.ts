@@ -36,6 +36,8 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   'etcdpolicies/status': ['patch'],
   certificates: [...WATCHED, 'create', 'patch', 'delete'],
   endpointslices: ['list'],
+  statefulsets: ['get'],
+  'statefulsets/scale': ['patch'],
   leases: ['list'],
   namespaces: WATCHED,
   nodes: WATCHED,

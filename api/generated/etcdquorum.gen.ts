@@ -744,7 +744,7 @@ export interface EtcdQuorumSpec {
   resourceRefs?: EtcdQuorumResourceRef[];
 }
 /**
- * The member spec that the old members are assumed to match. Only with mode InPlace.
+ * The member spec that the old members are assumed to match. Only with spec.takeover.statefulSet.
  */
 export interface EtcdQuorumTakingOverAdoptedSpec {
   /**
@@ -776,6 +776,10 @@ export interface EtcdQuorumTakingOverStatefulSet {
    * The size to which the controller has scaled it down so far.
    */
   replicas: number;
+  /**
+   * When the controller last scaled it down.
+   */
+  scaledAt?: string;
 }
 export interface EtcdQuorumTakingOverSnapshotFrom {
   /**
@@ -834,11 +838,15 @@ export interface EtcdQuorumTakingOver {
    */
   inPlace?: boolean;
   /**
-   * The lowest revision of an old member at that time. One with a lower revision has lost its data.
+   * A revision that all old members have reached. One with a lower revision has lost its data.
    */
   revision?: string;
   /**
-   * The member spec that the old members are assumed to match. Only with mode InPlace.
+   * Whether the first snapshot has yet to be stored. Only with spec.takeover.statefulSet.
+   */
+  awaitsSnapshot?: boolean;
+  /**
+   * The member spec that the old members are assumed to match. Only with spec.takeover.statefulSet.
    */
   adoptedSpec?: EtcdQuorumTakingOverAdoptedSpec;
   /**
@@ -1573,6 +1581,10 @@ export interface EtcdQuorumConditionDetail {
    * The unavailable node that the condition is about.
    */
   node?: string;
+  /**
+   * Set with TakeoverConsent. The ID that confirms the takeover.
+   */
+  clusterID?: string;
   /**
    * ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.
    */

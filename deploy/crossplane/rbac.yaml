@@ -27,6 +27,10 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, update, patch, delete]
+  # To keep the DNS names of the Pods of spec.takeover.statefulSet after they are replaced.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list, watch, create, update, patch, delete]
   # This has no effect if cert-manager is not installed.
   - apiGroups: [cert-manager.io]
     resources: [certificates]

@@ -62,6 +62,14 @@ spec:
       message: >-
         spec.takeover removes the members of an existing etcd cluster, so you need permission to delete Pods in this
         namespace; ask someone who has it to apply this EtcdCluster
+    - expression: >-
+        request.resource.resource != 'etcdclusters' || !has(object.spec.takeover) || !has(object.spec.takeover.statefulSet) ||
+        (oldObject != null && has(oldObject.spec.takeover) && object.spec.takeover == oldObject.spec.takeover) ||
+        (authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed() &&
+        authorizer.group('').resource('services').namespace(request.namespace).check('patch').allowed())
+      message: >-
+        spec.takeover.statefulSet scales down a StatefulSet and adds endpoints to its Service, so you need permission to
+        patch both in this namespace; ask someone who has it to apply this EtcdCluster
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

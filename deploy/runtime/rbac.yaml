@@ -68,6 +68,13 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list]
+  # To scale down the StatefulSet in spec.takeover as its members are replaced.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [statefulsets/scale]
+    verbs: [patch]
   # To hold off a takeover while the cluster's previous operator is still running. These are the Leases of
   # cozystack/etcd-operator and its predecessor.
   - apiGroups: [coordination.k8s.io]

@@ -227,6 +227,8 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'recovery.source': 'an object',
   'recovery.clusterID': 'a string',
   takeover: 'an object',
+  'takeover.mode': 'a string',
+  'takeover.statefulSet': 'a string',
   'takeover.service': 'a string',
   'takeover.clusterID': 'a string',
   'takeover.operatorNamespace': 'a string',

@@ -216,6 +216,8 @@ const member = (
  * Ready condition and use up circuit-breaker budget just when the cluster needs it.
  */
 const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot | undefined): Ready => {
+  // The slots stay empty while members that are adopted in place stand in for them.
+  if (observedQuorum(request)?.status?.takingOver?.inPlace === true) return 'True';
   const observed = slot?.observed;
   const isServing =
     observed !== undefined &&

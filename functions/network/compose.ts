@@ -1,7 +1,10 @@
 /** The `Network` step composes the headless peer Service, the client and external Services and the NetworkPolicy. */
+
 import type { Service } from 'kubernetes-types/core/v1.js';
+import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import {
+  adoptedVoterSelector,
   clientServiceName,
   clusterLabels,
   memberSelector,
@@ -12,16 +15,18 @@ import {
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
-import { isNonEmptyString, ttlSeconds } from '../composing/cluster-state.ts';
+import { isNonEmptyString, observedQuorum, ttlSeconds } from '../composing/cluster-state.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
 import { composeExternalService } from './external-service.ts';
 import { networkPolicy } from './network-policy.ts';
+import { oldNames } from './old-names.ts';
 
 const PEER_KEY = 'peer-service';
 const CLIENT_KEY = 'client-service';
+const OLD_NAMES_KEY = 'old-names';
 const POLICY_KEY = 'network-policy';
 
 export const composeNetwork: Compose = handleRenderErrors((request) => {
@@ -29,6 +34,8 @@ export const composeNetwork: Compose = handleRenderErrors((request) => {
   const cluster = parseCluster(request);
   const policySpec = cluster.spec.networkPolicy;
   const external = composeExternalService(request, cluster);
+  const client = observedResource(request, CLIENT_KEY);
+  const names = oldNames(request, cluster, client, observedResource(request, OLD_NAMES_KEY));
   return respond(request, {
     ...external,
     resources: {
@@ -37,8 +44,9 @@ export const composeNetwork: Compose = handleRenderErrors((request) => {
       [CLIENT_KEY]: readyIfExists(
         request,
         CLIENT_KEY,
-        clientService(cluster, observedResource(request, CLIENT_KEY) !== undefined),
+        clientService(cluster, clientSelector(request, cluster), client !== undefined),
       ),
+      ...(names && { [OLD_NAMES_KEY]: readyIfExists(request, OLD_NAMES_KEY, names) }),
       ...(policySpec === undefined
         ? {}
         : {
@@ -56,8 +64,12 @@ export const composeNetwork: Compose = handleRenderErrors((request) => {
 const observedResource = (request: RunFunctionRequest, key: string): object | undefined =>
   request.observed?.resources?.[key]?.resource;
 
-/** Services and NetworkPolicies are ready as soon as they exist. */
-const readyIfExists = (request: RunFunctionRequest, key: string, resource: Service | NetworkPolicy): Resource => {
+/** These kinds are ready as soon as they exist. */
+const readyIfExists = (
+  request: RunFunctionRequest,
+  key: string,
+  resource: Service | NetworkPolicy | EndpointSlice,
+): Resource => {
   const observed = observedResource(request, key);
   return { resource, ready: observed !== undefined && !isDeleting(observed) ? 'True' : 'False' };
 };
@@ -95,6 +107,11 @@ const peerService = (cluster: Cluster): Service => ({
   },
 });
 
+const clientSelector = (request: RunFunctionRequest, { name, spec }: Cluster): Record<string, string> =>
+  (spec.takeover?.statefulSet ?? observedQuorum(request)?.status?.takingOver?.statefulSet) === undefined
+    ? voterSelector(name)
+    : adoptedVoterSelector(name);
+
 /** API servers before 1.34 only accept PreferClose, the older name of PreferSameZone. Later versions accept both. */
 const trafficDistribution = ({ spec }: Cluster): string | undefined => {
   const requested = spec.clientService?.trafficDistribution;
@@ -105,7 +122,7 @@ const trafficDistribution = ({ spec }: Cluster): string | undefined => {
  * API servers before 1.34 reject a Service with PreferSameNode. `trafficDistribution` is therefore only added once the
  * Service exists, so that clients get a Service either way.
  */
-const clientService = (cluster: Cluster, exists: boolean): Service => ({
+const clientService = (cluster: Cluster, selector: Record<string, string>, exists: boolean): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: {
@@ -115,7 +132,7 @@ const clientService = (cluster: Cluster, exists: boolean): Service => ({
   },
   spec: {
     type: 'ClusterIP',
-    selector: voterSelector(cluster.name),
+    selector,
     ports: [{ name: 'client', port: PORTS.client, targetPort: PORTS.client, protocol: 'TCP' }],
     ...omitUndefined({ trafficDistribution: exists ? trafficDistribution(cluster) : undefined }),
   },

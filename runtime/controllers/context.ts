@@ -53,7 +53,7 @@ export type Caches = {
   readonly pods: Cache<Pod>;
   readonly volumes: Cache<PersistentVolumeClaim>;
   /** Pods with a cluster label but no member label, which this operator did not create. */
-  readonly foreignPods: Pick<Cache<Pod>, 'byIndex'>;
+  readonly foreignPods: Cache<Pod>;
   /** Volumes with a cluster label but no member label. */
   readonly foreignVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
   /** Volumes retained after their cluster was deleted, indexed by that cluster's name. */

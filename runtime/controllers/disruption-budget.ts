@@ -1,7 +1,14 @@
 /** Manages a cluster's PodDisruptionBudget. The planner decides how many voters it protects. */
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, API_VERSION, clusterLabels, GROUP, voterSelector } from '../../api/names.ts';
+import {
+  ANNOTATIONS,
+  API_VERSION,
+  adoptedVoterSelector,
+  clusterLabels,
+  GROUP,
+  voterSelector,
+} from '../../api/names.ts';
 import type { StepOf } from '../core/cluster/steps.ts';
 import { controlledBy } from '../core/pods/member-pod.ts';
 import { metadataRecord } from '../core/pods/template-metadata.ts';
@@ -47,6 +54,7 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
       await deleteObject(stepCtx, resources.poddisruptionbudgets, { name, uid: observed.budget.uid });
     return DONE;
   }
+  const selector = quorum?.status.takingOver?.statefulSet === undefined ? voterSelector : adoptedVoterSelector;
   const extra = quorum?.spec.additionalMetadata;
   const applied = extra === undefined ? {} : { [ANNOTATIONS.metadata]: metadataRecord(extra) };
   const isUserKey = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
@@ -76,7 +84,7 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
           // Must be an integer. With a percentage or maxUnavailable, Kubernetes reads the expected number of Pods from
           // their controller's /scale subresource, which would have to count only voters.
           minAvailable: step.minAvailable,
-          selector: { matchLabels: voterSelector(name) },
+          selector: { matchLabels: selector(name) },
           unhealthyPodEvictionPolicy: step.alwaysEvictUnhealthy ? 'AlwaysAllow' : 'IfHealthyBudget',
         },
       },

@@ -1,4 +1,5 @@
 /** Executes the step that the planner chose by dispatching it to its handler. */
+
 import type { Step, StepOf } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
@@ -55,6 +56,7 @@ import { abandonRestore, advanceRestore, beginRestore, completeRestore, seedFrom
 import { seed } from './restore/seed.ts';
 import { snapshotOldMembers } from './snapshots/first-snapshot.ts';
 import { beginTakeover } from './takeover/begin.ts';
+import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
 import { DONE, type Outcome, type StepContext } from './writes.ts';
 
@@ -139,6 +141,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
 
   BeginTakeover: beginTakeover,
   SnapshotOldMembers: snapshotOldMembers,
+  ScaleDownStatefulSet: scaleDownStatefulSet,
   BeginReturn: beginReturn,
   TakeBack: reattachVolumes,
   DeleteExpired: deleteExpired,

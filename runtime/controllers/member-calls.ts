@@ -1,5 +1,7 @@
 /** Sends the etcd requests of a step: selects the member to call and maps etcd's errors to step outcomes. */
+import { knownOr } from '../core/cluster/fact.ts';
 import { healthyOldMember, listedOldMembers } from '../core/cluster/old-members.ts';
+import type { ObjectName } from '../core/cluster/steps.ts';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { KubeError } from '../ports/kube.ts';
 import type { MemberEndpoint } from './context.ts';
@@ -17,6 +19,13 @@ export const clientsFor = (
   return [
     ctx.clientFactory.client({ namespace: observed.namespace, name: observed.cluster }, { name, ip, config, tlsName }),
   ];
+};
+
+/** The client for the member, new or old, that runs in this Pod. */
+export const clientForPod = (stepCtx: StepContext, { name, uid }: ObjectName): EtcdMemberClient | undefined => {
+  const { members, oldMembers } = stepCtx.observed;
+  const own = members.flatMap(({ pods }) => pods).find((pod) => pod.uid === uid);
+  return clientsFor(stepCtx, own ?? knownOr(oldMembers, []).find((old) => old.name === name))[0];
 };
 
 /**

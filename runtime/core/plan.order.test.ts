@@ -165,12 +165,8 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
 
-  'labelAgain, takeOver': {
-    both: () => ({
-      ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }),
-      unlabelled: known([{ kind: 'volume', name: 'demo-0-aaaaa', uid: 'v', labels: {} }]),
-    }),
-  },
+  'labelAgain, labelOldPods': { free: "the first labels this operator's Pods, the second those of a StatefulSet" },
+  'labelOldPods, takeOver': { both: () => withQuorum(withRemovedOldPod(), { spec: { takeover: {} } }) },
   'takeOver, foreignMembers': {
     both: () => ({ ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: foreignPods }),
   },
@@ -268,6 +264,8 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
 
+  'scaleDownStatefulSet, removeFailedOldMember': { free: 'the first affects only members that have already left' },
+  'removeFailedOldMember, deleteLeftovers': { free: 'leftovers belong to no member that etcd lists' },
   'deleteLeftovers, unknownMembers': { free: 'leftovers belong to no member that etcd lists' },
   'unknownMembers, replaceMember': {
     both: () => observed(...BOOTSTRAPPED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
@@ -322,8 +320,9 @@ const ORDER: Readonly<Record<string, Order>> = {
   'configureAuth, waitForMembers': {
     free: 'mutually exclusive: the first needs all members serving, the second one that is not',
   },
-  'waitForMembers, deleteLostVolumes': {
-    free: 'mutually exclusive: the first needs a member that is not serving, the second needs all of them serving',
+  'waitForMembers, waitForAdoptedMembers': { free: 'both only wait' },
+  'waitForAdoptedMembers, deleteLostVolumes': {
+    free: 'mutually exclusive: adopted members have left before a recovery',
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
   'defragment, moveLeaderOnRequest': { both: () => fullWithLeadRequest('defrag now all') },
@@ -366,6 +365,26 @@ const fullWithLeadRequest = (...more: readonly string[]): Observed =>
       voter(i, HOSTED).replace(' | volume', ' | space 16/15/16 | volume').replace('slot 1', 'slot 1 lead'),
     ),
   );
+
+/** A takeover whose StatefulSet still has a labelled Pod for a member that has left. */
+const withRemovedOldPod = (): Observed => {
+  const statefulSet = { name: 'mydb', replicas: 2 };
+  const takingOver = { clusterID: 'c1', since, size: 2, statefulSet, oldMembers: [{ id: 'e1', name: 'mydb-0' }] };
+  const pod = {
+    name: 'mydb-1',
+    uid: 'p',
+    ordinal: 1,
+    ip: undefined,
+    subdomain: 'mydb',
+    cluster: 'demo',
+    role: 'voter',
+  };
+  return {
+    ...withQuorum(observed('formed c1', 'want 1', 'slot 0'), { status: { takingOver } }),
+    oldPods: [{ ...pod, deleting: false, ready: false, hasVolume: true, containers: [] }],
+  };
+};
+
 const SINGLE_MEMBER = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
 
 const neighbours = PHASES.flatMap(({ rules }) =>

@@ -51,6 +51,12 @@ import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
 import { takeOver } from './takeover/begin.ts';
+import {
+  labelOldPods,
+  removeFailedOldMember,
+  scaleDownStatefulSet,
+  waitForAdoptedMembers,
+} from './takeover/stateful-set.ts';
 import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
 import { annotateForAutoscalers } from './updates/eviction.ts';
@@ -103,6 +109,8 @@ export const PHASES: readonly Phase[] = [
   phase('access', isRecorded, {
     // Pods and volumes are listed by label, so the rules below would treat unlabelled ones as lost.
     labelAgain,
+    // Clients may depend on these labels even after the user has withdrawn the confirmation, which takeOver waits for.
+    labelOldPods,
     // Until the user confirms a takeover, the rules below must neither bootstrap a cluster nor search for data that is
     // held by another operator's members.
     takeOver,
@@ -165,6 +173,10 @@ export const PHASES: readonly Phase[] = [
     clearSpaceAlarm,
   }),
   phase('members', isListedWithoutOperation, {
+    // Stops the Pod of a removed old member before the next one is removed.
+    scaleDownStatefulSet,
+    // scale waits for every old member to respond.
+    removeFailedOldMember,
     // scale needs a slot without leftover Pods and volumes.
     deleteLeftovers,
     // The rules below must not add or replace a member while etcd lists one that has no EtcdMember.
@@ -201,6 +213,8 @@ export const PHASES: readonly Phase[] = [
     configureAuth,
     // Waits until every member is serving. The rules below either require that or are not urgent.
     waitForMembers,
+    // The same for members that are adopted in place.
+    waitForAdoptedMembers,
     // The volumes of a lost cluster are kept until the new cluster has all its members.
     deleteLostVolumes,
     // Requires every member to be serving. It precedes spaceExhausted because the user may have requested it to resolve

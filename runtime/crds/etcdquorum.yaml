@@ -397,10 +397,11 @@ spec:
                     size: {type: integer, format: int32, description: Number of members at that time.}
                     peerAutoTLS: {type: boolean, description: The value of spec.takeover.peerAutoTLS that was validated before the takeover started.}
                     inPlace: {type: boolean, description: 'Whether the old members are adopted in place, so that no new member is needed.'}
-                    revision: {type: string, description: The lowest revision of an old member at that time. One with a lower revision has lost its data.}
+                    revision: {type: string, description: A revision that all old members have reached. One with a lower revision has lost its data.}
+                    awaitsSnapshot: {type: boolean, description: Whether the first snapshot has yet to be stored. Only with spec.takeover.statefulSet.}
                     adoptedSpec:
                       type: object
-                      description: The member spec that the old members are assumed to match. Only with mode InPlace.
+                      description: The member spec that the old members are assumed to match. Only with spec.takeover.statefulSet.
                       required: [member, templateHash, restartHash]
                       properties:
                         member: {type: string, description: Name of the EtcdMember whose spec is recorded.}
@@ -414,6 +415,7 @@ spec:
                       properties:
                         name: {type: string, description: Name of the StatefulSet.}
                         replicas: {type: integer, format: int32, description: The size to which the controller has scaled it down so far.}
+                        scaledAt: {type: string, format: date-time, description: When the controller last scaled it down.}
                     snapshotFrom:
                       type: array
                       maxItems: 32
@@ -753,6 +755,7 @@ spec:
                         items: {type: string}
                       summarizesMembers: {type: boolean, description: True if the condition only repeats the Ready conditions of these members.}
                       node: {type: string, description: The unavailable node that the condition is about.}
+                      clusterID: {type: string, description: Set with TakeoverConsent. The ID that confirms the takeover.}
                       unknownMemberID: {type: string, description: 'ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.'}
                       repairCause: {type: string, description: 'Set with RepairDelayed and RepairExhausted. The reason of the problem that the repairs did not fix.'}
                       noMajority: {type: boolean, description: 'True if the data of the members differs and no majority agrees, so the operator cannot repair it.'}

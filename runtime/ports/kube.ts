@@ -6,6 +6,7 @@
  * client depend on it rather than on each other.
  */
 
+import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Lease } from 'kubernetes-types/coordination/v1.js';
 import type {
@@ -100,6 +101,7 @@ export const resources = {
   pods: resource<Pod>('', 'v1', 'pods', 'Pod'),
   secrets: resource<Secret>('', 'v1', 'secrets', 'Secret'),
   services: resource<Service>('', 'v1', 'services', 'Service'),
+  statefulsets: resource<StatefulSet>('apps', 'v1', 'statefulsets', 'StatefulSet'),
   storageclasses: resource<StorageClass>('storage.k8s.io', 'v1', 'storageclasses', 'StorageClass', 'Cluster'),
 } as const;
 

@@ -2,10 +2,12 @@
  * Cluster lifecycle scenarios with user edits and faults. Each must reach the same final state even if the controller
  * crashes several times along the way.
  */
+
 import assert from 'node:assert/strict';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import { KubeError, type KubeObject, resources, type Stored } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
+import { adoptionScenarios } from './adoption-scenarios.ts';
 import { archiveSourceScenarios } from './archive-source-scenarios.ts';
 import { authScenarios } from './auth-scenarios.ts';
 import { caScenarios } from './ca-scenarios.ts';
@@ -77,6 +79,7 @@ export const scenarios: readonly Scenario[] = [
   ...defragScenarios,
   ...correctedScenarios,
   ...takeoverScenarios,
+  ...adoptionScenarios,
   ...earlyVolumeScenarios,
   {
     name: 'adds and replaces members that receive a Raft snapshot while no client is writing',

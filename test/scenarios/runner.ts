@@ -115,6 +115,8 @@ export const describeStep = (step: Step): string => {
     case 'Configure':
     case 'CloseToClients':
       return `${step.do} ${names(step.pods)}: ${step.why}`;
+    case 'ScaleDownStatefulSet':
+      return `ScaleDownStatefulSet ${step.name} to ${step.replicas}`;
     case 'LabelOldMember':
       return `LabelOldMember ${step.pod}: it ${step.leaves ? 'leaves' : 'stays'}`;
     case 'DeletePods':

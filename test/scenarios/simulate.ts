@@ -43,11 +43,11 @@ import type {
   StepOf,
 } from '../../runtime/core/cluster/steps.ts';
 import { findUnknownMembers, listedIncarnation } from '../../runtime/core/cluster/unknown-members.ts';
+import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
 import { findViolation } from '../../runtime/core/invariants.ts';
 import { emptiedStatus, isEmptied, observedAfterEnd } from '../../runtime/core/members/end-operation.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
-import { volumeRecord } from '../../runtime/core/pods/member-pod.ts';
 import { hasPodOrVolume } from '../../runtime/core/pods/member-predicates.ts';
 import { buildRecoveryOperation, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
@@ -1431,6 +1431,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     // In these scenarios, no old member has a Pod behind the Service.
     case 'LabelOldMember':
+    case 'ScaleDownStatefulSet':
       return undefined;
     case 'StopWrongData': {
       const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);

@@ -3,7 +3,7 @@ import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts'
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { defragmented, failed, isInProgress, progress } from '../../core/defragmentation/progress.ts';
 import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
-import { clientsFor } from '../member-calls.ts';
+import { clientForPod } from '../member-calls.ts';
 import { defragmentationTimeoutMs } from '../members/space.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { writeDefrag } from './status.ts';
@@ -37,8 +37,7 @@ const describeNextStep = ({ reason }: EtcdError): string =>
 export const defragmentOnRequest = async (stepCtx: StepContext, step: StepOf<'DefragmentAsked'>): Promise<Outcome> => {
   const { ctx, observed, signal } = stepCtx;
   const { defrag, target } = step;
-  const pod = observed.members.flatMap(({ pods }) => pods).find(({ uid }) => uid === step.pod.uid);
-  const [client] = clientsFor(stepCtx, pod);
+  const client = clientForPod(stepCtx, step.pod);
   if (client === undefined) return { was: 'early', recheckMs: RETRY_MS, why: `${target} has no IP address` };
   const release = ctx.acquireDefragPermit === undefined ? () => {} : ctx.acquireDefragPermit();
   if (release === undefined) {

@@ -2,8 +2,10 @@
  * Executes the identity steps, which determine the EtcdCluster that owns the cluster and the Pods that hold its data
  * and may serve clients.
  */
+
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
 import { hasPodOrVolume } from '../../core/pods/member-predicates.ts';
@@ -124,16 +126,17 @@ export const closeToClients = async (stepCtx: StepContext, step: StepOf<'CloseTo
 
 export const labelOldMember = async (
   stepCtx: StepContext,
-  { pod, leaves }: StepOf<'LabelOldMember'>,
+  { pod, uid, leaves }: StepOf<'LabelOldMember'>,
 ): Promise<Outcome> => {
   const { ctx, observed, signal } = stepCtx;
   const role = leaves ? ROLE_LEAVING : ROLE_VOTER;
   // Do not use `patchPod`, which would add the Pod to the cache of this operator's own Pods.
-  await ctx.kube.mergePatch(
+  const labelled = await ctx.kube.mergePatch(
     { resource: resources.pods, namespace: observed.namespace, name: pod },
-    { metadata: { labels: { [LABELS.role]: role } } },
+    { metadata: { ...omitUndefined({ uid }), labels: { [LABELS.cluster]: observed.cluster, [LABELS.role]: role } } },
     { signal, fieldManager: FIELD_MANAGER },
   );
+  ctx.caches.foreignPods.observe(labelled);
   return DONE;
 };
 

@@ -1,6 +1,6 @@
 /** Defragments a member's database and disarms etcd alarms. */
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { callFirstAccepting, clientsFor, verifiedClients } from '../member-calls.ts';
+import { callFirstAccepting, clientForPod, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { countRepair } from './repair-budget.ts';
 
@@ -15,8 +15,7 @@ export const defragmentationTimeoutMs = (inUse: bigint): number =>
   Math.min(MAX_DEFRAGMENTATION_MS, 60_000 + Number(inUse / 5_000n));
 
 export const defragment = async (stepCtx: StepContext, step: StepOf<'Defragment'>): Promise<Outcome> => {
-  const pod = stepCtx.observed.members.flatMap(({ pods }) => pods).find(({ uid }) => uid === step.pod.uid);
-  const [client] = clientsFor(stepCtx, pod);
+  const client = clientForPod(stepCtx, step.pod);
   if (client === undefined) return DONE;
   await countRepair(stepCtx, step.repair);
   return callFirstAccepting([client], () =>

@@ -2,6 +2,7 @@
  * Gathers the planner's input for one cluster. Most of it comes from the informer caches, and whatever must be up to
  * date comes directly from the API server or etcd.
  */
+
 import { LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { needsPresentedCertificates } from '../../core/certificates/ca-change.ts';
@@ -25,6 +26,7 @@ import { isLocalVolume } from './nodes.ts';
 import { listOldEndpoints, probeOldMembers, trustedOldMembers } from './old-members.ts';
 import { observeOldOperators } from './old-operators.ts';
 import { withOldPeers } from './old-peers.ts';
+import { observeOldPods } from './old-pods.ts';
 import { observedAuth, servingVoters } from './passwords.ts';
 import { observePlaces } from './places.ts';
 import { observedPod } from './pods.ts';
@@ -101,9 +103,10 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const quorum = observedQuorum(ctx, cluster);
   const certificates = await ctx.clientFactory.prepare(cluster, quorum);
   const oldEndpoints = await listOldEndpoints(ctx, cluster, quorum, signal);
-  const [{ pods, members, early }, oldMembers, operators] = await Promise.all([
+  const [{ pods, members, early }, oldMembers, oldPods, operators] = await Promise.all([
     observePodsAndMembers(ctx, cluster, quorum, knownOr(oldEndpoints, []), signal),
-    probeOldMembers(ctx, cluster, oldEndpoints, signal),
+    probeOldMembers(ctx, cluster, quorum, oldEndpoints, signal),
+    observeOldPods(ctx, cluster, quorum, knownOr(oldEndpoints, []), signal),
     observeOldOperators(ctx, quorum, signal),
   ]);
   const { budget, budgetTaken } = observedBudget(ctx, cluster);
@@ -135,7 +138,8 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     places: observePlaces(ctx.caches.nodes, members.find(({ deleting }) => !deleting)?.spec.template.spec),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, history, oldMembers, oldOperators: operators }),
+    ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, history }),
+    ...omitUndefined({ oldMembers, oldPods, oldOperators: operators }),
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
     ...omitUndefined({ archive }),

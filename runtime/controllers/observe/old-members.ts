@@ -1,7 +1,9 @@
 /** Discovers the members of the cluster being taken over and requests their status. */
+
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
+import { OLD_NAMES_MANAGER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { type Fact, known, knownOr, unknownFromError } from '../../core/cluster/fact.ts';
+import { type Fact, known, knownOr, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { mayHaveOldMembers, oldService } from '../../core/cluster/old-members.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
@@ -57,7 +59,7 @@ export const listOldEndpoints = async (
   try {
     const slices = await kube.list(resources.endpointslices, {
       namespace,
-      labelSelector: `kubernetes.io/service-name=${service}`,
+      labelSelector: `kubernetes.io/service-name=${service},endpointslice.kubernetes.io/managed-by!=${OLD_NAMES_MANAGER}`,
       signal,
     });
     const domain = quorum.spec.tls?.client === undefined ? undefined : `${service}.${namespace}.svc`;
@@ -80,19 +82,33 @@ export const trustedOldMembers = (
   return clusterID === undefined ? found : found.filter(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
 };
 
+/**
+ * Members of a StatefulSet that start on empty volumes bootstrap a new cluster with the same cluster ID and member IDs,
+ * so only the revision shows that the data is gone.
+ */
+const checkRevision = (quorum: ObservedQuorum | undefined, member: ObservedOldMember): ObservedOldMember => {
+  const reached = BigInt(quorum?.status.takingOver?.revision ?? 0);
+  return member.etcd.known && member.etcd.value.revision < reached
+    ? { ...member, hasLostData: true, etcd: unknown(`it no longer has revision ${reached}`) }
+    : member;
+};
+
 export const probeOldMembers = async (
   ctx: ControllerContext,
   cluster: ClusterName,
+  quorum: ObservedQuorum | undefined,
   oldEndpoints: Fact<readonly OldEndpoint[]> | undefined,
   signal: AbortSignal,
 ): Promise<Fact<readonly ObservedOldMember[]> | undefined> =>
   oldEndpoints?.known === true
     ? known(
         await Promise.all(
-          oldEndpoints.value.map(async (endpoint) => ({
-            ...endpoint,
-            etcd: await fetchStatus(ctx, cluster, endpoint, signal, false),
-          })),
+          oldEndpoints.value.map(async (endpoint) =>
+            checkRevision(quorum, {
+              ...endpoint,
+              etcd: await fetchStatus(ctx, cluster, endpoint, signal, false),
+            }),
+          ),
         ),
       )
     : oldEndpoints;

@@ -33,7 +33,7 @@ const exitOf = (state: ContainerState | undefined): ObservedContainer['lastExit'
         signal: state.terminated.signal,
       };
 
-const observedContainer = (status: ContainerStatus | undefined): ObservedContainer => {
+export const observedContainer = (status: ContainerStatus | undefined): ObservedContainer => {
   const { state, lastState, containerID, ready, restartCount } = status ?? {};
   return {
     id: containerID === undefined || containerID === '' ? undefined : containerID,

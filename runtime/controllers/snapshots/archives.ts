@@ -125,6 +125,7 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
   const { clusterID, clusterUID: uid, access } = observed;
   const { status } = caches.quorums.get(namespace, name) ?? {};
   const member = helperSource(name, caches.members.byIndex(clusterKey(cluster)));
+  if (status?.takingOver?.inPlace === true) return { pods: 'keep', condition: WAITING_FOR_JOIN };
   if (clusterID === undefined || member === undefined || (status?.takingOver?.oldMembers ?? []).length > 0) {
     return { pods: 'keep', condition: WAITING_FOR_CLUSTER };
   }
@@ -143,6 +144,9 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
 };
 
 const WAITING_FOR_CLUSTER = archivePending('the archiver starts once the cluster has bootstrapped or been taken over');
+const WAITING_FOR_JOIN = archivePending(
+  'members that are adopted in place are not archived: set spec.takeover.mode to Join',
+);
 
 /** The API server has no field that distinguishes a full quota from other denials. */
 const isOverQuota = ({ rejection }: ArchiveMemory): boolean => rejection?.message.includes('exceeded quota') === true;

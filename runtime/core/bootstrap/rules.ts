@@ -8,8 +8,8 @@ import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
 import { majority } from '../cluster/state.ts';
 import type { ObjectName, Placement, Step } from '../cluster/steps.ts';
+import { volumeRecord } from '../cluster/volume-record.ts';
 import { bootstrapConfig } from '../pods/member-config.ts';
-import { volumeRecord } from '../pods/member-pod.ts';
 import { allPods, allVolumes, checkMemberSpecs, isTerminal, placement, wasBegun } from '../pods/member-predicates.ts';
 import { describeForeignObjects } from './foreign-members.ts';
 

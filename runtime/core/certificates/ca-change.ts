@@ -8,10 +8,12 @@
  *
  * The copy also records the progress of the rotation, so that it survives a controller restart.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { InUsePurpose } from '../../../api/names.ts';
 import { known } from '../cluster/fact.ts';
 import type { ObservedPod, ObservedUserSecrets } from '../cluster/observed.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import {
@@ -118,6 +120,10 @@ const clientPropagationRemainingMs = (s: ClusterState, certificate: ObservedCert
     (inUseRecord(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now,
   );
 
+/** The controller cannot restart the Pods of an adopted StatefulSet to make them trust another CA. */
+export const dependsOnOldCA = (s: ClusterState, role: CertificateRole): boolean =>
+  statefulSetMembers(s).length > 0 && !(role === 'peer' && s.quorum?.status.takingOver?.peerAutoTLS === true);
+
 type UseCertificate = StepOf<'UseCertificate'>;
 
 const useCertificateStep = (
@@ -154,6 +160,7 @@ const nextCertificateStep = (s: ClusterState, certificate: ObservedCertificate):
   const another = trustAnchor(current)?.fingerprint === anchor.fingerprint ? undefined : anchor;
   if (added.length > 0) return useCertificateStep(certificate, 'widen', current.leaf, all, another ?? added[0]);
   if (isSameChain(current, offer) || refused) return undefined;
+  if (another !== undefined && dependsOnOldCA(s, certificate.role)) return undefined;
   const isTooEarly =
     another !== undefined && certificate.role === 'server' && clientPropagationRemainingMs(s, certificate) > 0;
   return isTooEarly ? undefined : useCertificateStep(certificate, 'pass on', offer.leaf, trusted, another);

@@ -2,9 +2,12 @@
  * Enables etcd authentication once all members serve, disables it when the spec does, and keeps the root password in
  * sync with the Secret named in the spec.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedAuth } from '../cluster/observed.ts';
+import { isAdopted } from '../cluster/old-members.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isBootstrapped, isHealthyVoter, type Listed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -107,7 +110,8 @@ export const configureAuth: Rule<Listed> = {
     const { auth } = s.observed;
     const { quorum } = s;
     if (auth === undefined) return undefined;
-    if (quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
+    const hasMembers = isAdopted(s) ? statefulSetMembers(s).every(({ healthy }) => healthy) : s.occupied.length > 0;
+    if (quorum.status.operation !== undefined || !hasMembers) return undefined;
     if (!s.occupied.every((slot) => slot.serving && isHealthyVoter(slot))) return undefined;
     const wanted = quorum.spec.auth?.enabled === true;
     const recorded = quorum.status.authEnabled === true;

@@ -10,6 +10,7 @@ import {
   certificateToUse,
   currentCaRotation,
   debounceRemainingMs,
+  dependsOnOldCA,
   describeCaRotation,
   dropObsoleteCAs,
   findCertificateBlocker,
@@ -99,6 +100,14 @@ export const copyGatewayCertificate: Rule<Listed> = {
 export const waitForNewCertificates: Rule<Listed> = {
   evaluate: (s) => {
     const change = currentCaRotation(s);
-    return change === undefined ? undefined : wait('CaChanging', describeCaRotation(change), change.recheckMs);
+    if (change === undefined) return undefined;
+    return change.phase === 'Announcing' && change.certificates.some((role) => dependsOnOldCA(s, role))
+      ? {
+          do: 'AskHuman',
+          reason: 'RolloutHeld',
+          message:
+            'a certificate has a new CA, which the old members do not trust: replace them by setting spec.takeover.mode to Join, without keepOldMembers',
+        }
+      : wait('CaChanging', describeCaRotation(change), change.recheckMs);
   },
 };

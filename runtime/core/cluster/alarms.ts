@@ -1,9 +1,11 @@
 /** Interprets etcd's NOSPACE and CORRUPT alarms, and the database sizes and hashes that members report. */
+
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { quantityToNumber } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { ObservedPod } from './observed.ts';
+import type { ObservedMember, ObservedPod } from './observed.ts';
+import { oldMemberStatuses } from './old-members.ts';
 import type { ClusterState, Slot } from './state.ts';
 
 /**
@@ -29,10 +31,13 @@ export const mayHideFreePages = ({ etcd }: ObservedPod): boolean =>
   etcd.known && !etcd.value.isLearner && parseAlarms(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
 /** The alarms according to the most up-to-date member, since alarms are replicated through the Raft log. */
-export const activeAlarms = ({ occupied, clusterID }: ClusterState): readonly EtcdAlarm[] => {
-  const responses = occupied.flatMap(({ pod }) =>
-    pod?.etcd.known === true && pod.etcd.value.clusterId === clusterID ? [pod.etcd.value] : [],
-  );
+export const activeAlarms = (s: ClusterState): readonly EtcdAlarm[] => {
+  const responses = [
+    ...s.occupied.flatMap(({ pod }) =>
+      pod?.etcd.known === true && pod.etcd.value.clusterId === s.clusterID ? [pod.etcd.value] : [],
+    ),
+    ...oldMemberStatuses(s).flatMap(({ answer }) => answer ?? []),
+  ];
   const [latest] = responses.toSorted((a, b) =>
     a.raftAppliedIndex === b.raftAppliedIndex
       ? a.memberId < b.memberId
@@ -57,9 +62,13 @@ export type Space = {
 };
 
 /** The member's database size and quota, or undefined while it is unreachable. */
-export const spaceOf = ({ pod, member }: Slot): Space | undefined => {
-  if (pod?.etcd.known !== true) return undefined;
-  const { dbSize, dbSizeInUse, dbSizeQuota } = pod.etcd.value;
+export const spaceOf = ({ pod, member }: Slot): Space | undefined =>
+  pod?.etcd.known === true ? reportedSpace(pod.etcd.value, member) : undefined;
+
+export const reportedSpace = (
+  { dbSize, dbSizeInUse, dbSizeQuota }: EtcdMemberStatus,
+  member: ObservedMember,
+): Space => {
   const configured = BigInt(member.spec.options?.quotaBackendBytes ?? 0);
   // etcd 3.5 does not report its quota, so fall back to the spec. During a rollout, the member may still be running
   // with the previous value.

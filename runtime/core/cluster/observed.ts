@@ -363,6 +363,19 @@ export type ObservedOldMember = {
   /** The `app.kubernetes.io/managed-by` label of its Service. */
   readonly managedBy?: string | undefined;
   readonly etcd: Fact<EtcdAnswer>;
+  /** Set if it responds with a revision below the one that it had reached. `etcd` is then unknown. */
+  readonly hasLostData?: true;
+};
+
+/** A Pod of the StatefulSet in `spec.takeover.statefulSet`. */
+export type ObservedOldPod = Pick<ObservedPod, 'name' | 'uid' | 'ip' | 'deleting' | 'ready'> & {
+  readonly ordinal: number;
+  readonly subdomain: string | undefined;
+  /** The values of this operator's labels. */
+  readonly cluster: string | undefined;
+  readonly role: string | undefined;
+  readonly hasVolume: boolean;
+  readonly containers: readonly ObservedContainer[];
 };
 
 /** The result of probing an old member's peer URL as a new member would. */
@@ -460,6 +473,8 @@ export type Observed = {
   readonly unlabelled?: Fact<readonly ObservedUnlabelled[]> | undefined;
   /** The endpoints of the takeover's Service. Absent if there is no takeover or it has finished. */
   readonly oldMembers?: Fact<readonly ObservedOldMember[]> | undefined;
+  /** Absent unless the takeover has a StatefulSet. */
+  readonly oldPods?: readonly ObservedOldPod[] | undefined;
   /** Absent unless a takeover is about to begin. */
   readonly oldOperators?: Fact<readonly ObservedOldOperator[]> | undefined;
   readonly oldPeers?: readonly ObservedOldPeer[] | undefined;

@@ -2,7 +2,9 @@
  * Queries about the old members of a takeover, which predate this cluster and have no EtcdMember. The new members join
  * them, after which they are removed. Until then, they count towards quorum.
  */
+
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
+import { hasSpecChanged } from './adopted-spec.ts';
 import { knownOr } from './fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from './observed.ts';
 import { type ClusterState, isHealthyVoter } from './state.ts';
@@ -51,10 +53,10 @@ export const oldMemberStatuses = (s: ClusterState): readonly RecordedOldMember[]
  * so only a Service without endpoints shows that they are gone. That requires `spec.takeover`, because the Service may
  * have any name and none is queried without it.
  */
-export const mayOldMembersRun = ({ quorum, observed: { oldMembers } }: ClusterState): boolean =>
+export const mayOldMembersRun = ({ quorum, observed: { oldMembers, oldPods = [] } }: ClusterState): boolean =>
   quorum !== undefined &&
   mayHaveOldMembers(quorum) &&
-  !(quorum.spec.takeover !== undefined && oldMembers?.known === true && oldMembers.value.length === 0);
+  !(quorum.spec.takeover !== undefined && oldMembers?.known === true && oldMembers.value.length + oldPods.length === 0);
 
 /** Whether old members may still be voters. Without a member list, this falls back to the takeover record. */
 export const hasOldMembers = (s: ClusterState): boolean =>
@@ -88,12 +90,22 @@ export const isTakeoverConfirmed = ({ quorum }: ClusterState): boolean =>
 export const isTakeoverRolledBack = (s: ClusterState): boolean =>
   hasOldMembers(s) && !isTakeoverConfirmed(s) && !hasOldMemberLeft(s);
 
+/**
+ * Whether the old members are adopted in place, so that no new member is needed. Reverting a spec change before an old
+ * member has left returns the cluster to this state.
+ */
+export const isAdopted = (s: ClusterState): boolean => {
+  const record = s.quorum?.status.takingOver;
+  if (record === undefined || s.quorum?.spec.takeover?.mode !== 'InPlace') return false;
+  return isTakeoverConfirmed(s) && !hasOldMemberLeft(s) && !hasSpecChanged(s, record);
+};
+
 /** Whether the cluster is paused. It cannot be during a takeover, because the old members need the new ones' votes. */
 export const isPaused = (s: ClusterState): boolean => s.quorum?.spec.replicas === 0 && !hasOldMembers(s);
 
 /** How many members this operator should run. */
 export const desiredSize = (s: ClusterState): number => {
-  if (isTakeoverRolledBack(s)) return 0;
+  if (isTakeoverRolledBack(s) || isAdopted(s)) return 0;
   const replicas = s.quorum?.spec.replicas ?? 0;
   return replicas === 0 && hasOldMembers(s) ? s.occupied.length : replicas;
 };

@@ -155,6 +155,7 @@ export type Step =
   /** One status write before the first new member joins: the ID and members of the cluster that is taken over. */
   | {
       readonly do: 'BeginTakeover';
+      readonly inPlace?: true;
       readonly clusterID: string;
       readonly oldMembers: readonly { readonly id: string; readonly name: string }[];
     }
@@ -188,7 +189,14 @@ export type Step =
   /** Removes Pods from the client Service because their identity is not verified for this container start. */
   | { readonly do: 'CloseToClients'; readonly why: string; readonly pods: readonly ObjectName[] }
   /** Removes an old member's Pod from the client Service before the member leaves, or adds it back if it stays. */
-  | { readonly do: 'LabelOldMember'; readonly pod: string; readonly leaves: boolean }
+  | { readonly do: 'LabelOldMember'; readonly pod: string; readonly uid?: string; readonly leaves: boolean }
+  /** Scales down the StatefulSet of a takeover and deletes the Pods beyond that size, whose members have left. */
+  | {
+      readonly do: 'ScaleDownStatefulSet';
+      readonly name: string;
+      readonly replicas: number;
+      readonly pods: readonly ObjectName[];
+    }
   /** Stops a Pod that runs on the wrong data and records the rejection in the EtcdMember. The volume is kept. */
   | {
       readonly do: 'StopWrongData';

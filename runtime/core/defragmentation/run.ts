@@ -7,8 +7,8 @@ import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
-import { named, type Rule } from '../cluster/rule.ts';
-import { isLeader, type Listed } from '../cluster/state.ts';
+import type { Rule } from '../cluster/rule.ts';
+import type { Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Measured, measureVoters } from '../repair/space.ts';
 import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
@@ -25,9 +25,9 @@ export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag |
   )[0];
 
 const initialMembers = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMember[] =>
-  all.map(({ slot }) => ({
-    name: slot.member.name,
-    role: isLeader(s, slot) ? 'leader' : 'follower',
+  all.map(({ name, id }) => ({
+    name,
+    role: id === s.leaderID ? 'leader' : 'follower',
     outcome: 'Pending',
   }));
 
@@ -35,15 +35,15 @@ const initialMembers = (s: Listed, all: readonly Measured[]): readonly EtcdDefra
 const selectNextMember = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
   const { now } = s.observed;
   const members = new Map((defrag.status.members ?? initialMembers(s, all)).map((one) => [one.name, one]));
-  const exists = (name: string): boolean => all.some(({ slot }) => slot.member.name === name);
+  const exists = (name: string): boolean => all.some((one) => one.name === name);
   for (const member of members.values()) {
     if (member.outcome === 'Pending' && !exists(member.name)) {
       members.set(member.name, skipped(member, now, 'MemberGone'));
     }
   }
   // Use the current order, because the leader may have changed since the run started.
-  for (const { slot, space } of all) {
-    const member = members.get(slot.member.name);
+  for (const { name, space } of all) {
+    const member = members.get(name);
     if (member?.outcome !== 'Pending') continue;
     if (exceedsThreshold(defrag.rule, space)) {
       members.set(member.name, { ...member, reason: 'InProgress', dbSizeBefore: clampSize(space.size) });
@@ -70,17 +70,16 @@ const defragmentMember = (
       (defrag.status.members ?? []).map((one) => (one === member ? changed : one)),
     ),
   });
-  const target = all.find(({ slot }) => slot.member.name === member.name);
+  const target = all.find(({ name }) => name === member.name);
   if (target === undefined) return record(skipped(member, now, 'MemberGone'));
-  const { slot, space } = target;
+  const { id, pod, space } = target;
   // Only defragmentation shrinks the database file, so the controller must have crashed before recording it.
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
-  if (slot.pod === undefined || slot.memberID === undefined) return undefined;
-  const successor = all.find((other) => other.slot !== slot)?.slot.memberID;
-  if (isLeader(s, slot) && successor !== undefined) {
+  const successor = all.find((other) => other.id !== id)?.id;
+  if (id === s.leaderID && successor !== undefined) {
     return {
       do: 'MoveLeader',
-      from: slot.memberID,
+      from: id,
       to: successor,
       why: `${member.name} is about to be defragmented and will not respond during that time`,
     };
@@ -89,7 +88,7 @@ const defragmentMember = (
     do: 'DefragmentAsked',
     defrag,
     target: member.name,
-    pod: named(slot.pod),
+    pod,
     inUse: space.inUse,
     why: `requested by EtcdDefrag ${defrag.name}, and ${formatBytes(space.size - space.inUse)} of its ${formatBytes(space.size)} database file are free`,
   };

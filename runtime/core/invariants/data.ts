@@ -1,6 +1,9 @@
 /** Invariants for exposing a member's data to clients, and for opening it with another etcd version. */
+
 import { incarnationName } from '../../../api/names.ts';
-import { type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import { healthyOldMember, isHealthy } from '../cluster/old-members.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
@@ -40,20 +43,25 @@ export const verifiedBeforeServing: Invariant = {
   }),
 };
 
-/** The slot of each voter that etcd lists, or undefined for a voter that has none. */
-const voterSlots = (s: ClusterState): readonly (Slot | undefined)[] =>
+type Voter = { readonly id: string; readonly pod: Pick<ObservedPod, 'name' | 'etcd' | 'hash'> | undefined };
+
+/** Each voter that etcd lists, with the Pod in which it runs as a new or old member. */
+const listedVoters = (s: ClusterState): readonly Voter[] =>
   s.observed.membership.known
     ? s.observed.membership.value.members
         .filter(({ isLearner }) => !isLearner)
-        .map(({ id }) => s.occupied.find(({ memberID }) => memberID === id))
+        .map(({ id }) => ({
+          id,
+          pod: s.occupied.find(({ memberID }) => memberID === id)?.pod ?? healthyOldMember(s, id),
+        }))
     : [];
 
 /**
  * The value that must be equal on all voters before the alarm is disarmed: a constant for NOSPACE if the database is
  * below its quota, and the hash of the data for CORRUPT. Undefined if the voter has not demonstrated it.
  */
-const readiness = (alarm: string, slot: Slot | undefined): string | undefined => {
-  const { etcd, hash } = slot?.pod ?? {};
+const readiness = (alarm: string, { pod }: Voter): string | undefined => {
+  const { etcd, hash } = pod ?? {};
   if (alarm === 'NOSPACE') {
     if (etcd?.known !== true) return undefined;
     const { dbSizeQuota: quota, dbSize } = etcd.value;
@@ -72,12 +80,12 @@ const checkDefragmentSafe = (
   { target, pod }: StepOf<'Defragment' | 'DefragmentAsked'>,
 ): string | undefined => {
   if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
-  const slots = voterSlots(s);
-  const slot = slots.find((one) => one?.pod?.uid === pod.uid);
-  if (slot === undefined) return `${target} is not a voter`;
-  const unhealthy = slots.filter((one) => one === undefined || !isHealthyVoter(one)).length;
-  if (unhealthy > 0) return `${unhealthy} of ${slots.length} voters are not healthy`;
-  return slots.length > 1 && slot.memberID === s.leaderID ? `${target} is the leader` : undefined;
+  const voters = listedVoters(s);
+  const voter = voters.find((one) => one.pod?.name === pod.name);
+  if (voter === undefined) return `${target} is not a voter`;
+  const unhealthy = voters.filter(({ id }) => !isHealthy(s, id)).length;
+  if (unhealthy > 0) return `${unhealthy} of ${voters.length} voters are not healthy`;
+  return voters.length > 1 && voter.id === s.leaderID ? `${target} is the leader` : undefined;
 };
 
 export const dataBeforeWrites: Invariant = {
@@ -88,7 +96,7 @@ export const dataBeforeWrites: Invariant = {
     Disarm: (s, { alarms }) => {
       if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
       for (const { alarm } of alarms) {
-        const values = voterSlots(s).map((slot) => readiness(alarm, slot));
+        const values = listedVoters(s).map((voter) => readiness(alarm, voter));
         if (values.includes(undefined)) return `not every voter is confirmed to be able to accept writes (${alarm})`;
         if (new Set(values).size > 1) return "the voters' data differs";
       }

@@ -1,12 +1,12 @@
 /** Invariants for taking over an existing cluster. */
-import { mayOldMembersRun } from '../cluster/old-members.ts';
+import { isHealthy, listedOldMembers, mayOldMembersRun, oldMemberPod } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import { allPods, forSteps, type Invariant, stillExist } from './invariant.ts';
+import { allPods, forSteps, type Invariant, MEMBER_LIST_UNKNOWN, stillExist } from './invariant.ts';
 
 const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec.takeover?.clusterID;
 
 export const takenOverWithConsent: Invariant = {
-  name: 'new members join only the cluster that the user confirmed, and old members are removed only while the new ones are serving',
+  name: 'new members join only the cluster that the user confirmed, and healthy old members are removed only while the new ones are serving',
   check: forSteps({
     BeginTakeover: (s, { clusterID }) => {
       if (consentTo(s) !== clusterID) return `the spec does not confirm the takeover of ${clusterID}`;
@@ -19,9 +19,17 @@ export const takenOverWithConsent: Invariant = {
     },
     BeginRecovery: (s) =>
       mayOldMembersRun(s) ? 'old members may keep running alongside the recovered cluster' : undefined,
+    ScaleDownStatefulSet: (s, { pods }) => {
+      if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
+      const listed = listedOldMembers(s).find(({ id, name }) =>
+        pods.some((pod) => pod.name === (oldMemberPod(s, id) ?? name)),
+      );
+      return listed === undefined ? undefined : `etcd still lists ${listed.name}`;
+    },
     RemoveMember: (s, { target }) => {
       if (s.quorum?.status.operation?.kind !== 'RemoveOldMember') return undefined;
       if (consentTo(s) !== s.clusterID) return `the spec does not confirm the takeover of ${s.clusterID}`;
+      if (s.quorum.status.takingOver?.statefulSet !== undefined && !isHealthy(s, target)) return undefined;
       const wanted = s.quorum.spec.replicas;
       const serving = s.occupied.filter((slot) => slot.serving).length;
       return serving < wanted

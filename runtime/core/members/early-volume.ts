@@ -9,7 +9,7 @@ import { desiredSize } from '../cluster/old-members.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { volumeRecord } from '../pods/member-pod.ts';
+import { volumeRecord } from '../cluster/volume-record.ts';
 import { freeSlot } from '../pods/member-predicates.ts';
 
 /** The scheduler briefly reports a Pod as unschedulable even after its volume was bound. */

@@ -6,28 +6,56 @@ import {
   desiredSize,
   hasOldMembers,
   healthyOldMember,
+  isAdopted,
   isTakeoverConfirmed,
   isTakeoverRolledBack,
   listedOldMembers,
   oldMemberPod,
 } from '../cluster/old-members.ts';
+import { isDown, oldStatefulSet, statefulSetMembers } from '../cluster/old-pods.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
 import { endOperation } from './end-operation.ts';
 
-const isRemovalRequested = (s: ClusterState): boolean =>
+export const isRemovalRequested = (s: ClusterState): boolean =>
   isTakeoverConfirmed(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;
 
 /** Clients depend on the new members once the old ones leave. */
 const areAllServing = (s: ClusterState): boolean =>
-  s.occupied.length === desiredSize(s) && s.occupied.every(({ serving }) => serving);
+  !isAdopted(s) && s.occupied.length === desiredSize(s) && s.occupied.every(({ serving }) => serving);
 
-const removalRank = (s: ClusterState, id: string): number =>
-  id === s.leaderID ? 2 : healthyOldMember(s, id) === undefined ? 0 : 1;
+/** Unresponsive members leave first and the leader last, except that a StatefulSet can only lose its last Pod. */
+const removalRank = (s: ClusterState, id: string): number => {
+  const members = statefulSetMembers(s);
+  if (members.length === 0 && id === s.leaderID) return 2;
+  if (healthyOldMember(s, id) === undefined) return 0;
+  return members.length === 0 ? 1 : members.length - members.findIndex((member) => member.id === id);
+};
 
-/** Removes the old members one at a time, unresponsive ones first and the leader last. */
+/** Crossplane may take 30 s to redirect the DNS name of a removed Pod, and DNS caches another 30 s to notice. */
+const NAME_REDIRECT_MS = 60_000;
+
+/** Keeps the last old member until clients that know only the Pod names can reach the new members by one of them. */
+const waitForOldNames = (s: ClusterState, { name }: EtcdMember): Step | undefined => {
+  const scaledAt = oldStatefulSet(s)?.scaledAt;
+  const remainingMs = scaledAt === undefined ? 0 : Date.parse(scaledAt) + NAME_REDIRECT_MS - s.observed.now;
+  return remainingMs > 0 && listedOldMembers(s).length === 1
+    ? wait('TakingOver', `old member ${name} stays until the other old DNS names lead to the new members`, remainingMs)
+    : undefined;
+};
+
+export const beginOldMemberRemoval = ({ id, name }: Pick<EtcdMember, 'id' | 'name'>, why: string): Step => ({
+  do: 'BeginOperation',
+  kind: 'RemoveOldMember',
+  // Not its name, which an EtcdMember may have too.
+  target: id,
+  why: `removing old member ${name}, because ${why}`,
+  memberID: id,
+});
+
+/** Removes the old members one at a time. */
 export const removeOldMembers: Rule<Listed> = {
   evaluate: (s) => {
     if (s.quorum.spec.replicas === 0 && hasOldMembers(s) && !isTakeoverRolledBack(s)) {
@@ -47,14 +75,7 @@ export const removeOldMembers: Rule<Listed> = {
         RETRY_MS,
       );
     }
-    return {
-      do: 'BeginOperation',
-      kind: 'RemoveOldMember',
-      // Not its name, which an EtcdMember may have too.
-      target: next.id,
-      why: `removing old member ${next.name}, because all new members are serving`,
-      memberID: next.id,
-    };
+    return waitForOldNames(s, next) ?? beginOldMemberRemoval(next, 'all new members are serving');
   },
 };
 
@@ -83,8 +104,10 @@ export const continueOldMemberRemoval = (
   const entry = listedOldMembers(s).find(({ id }) => id === target);
   if (entry === undefined) return endOperation('RemoveOldMember', target, 'removed');
   const pod = podBehindService(s, entry);
-  if (!isRemovalRequested(s) || !areAllServing(s) || !hasQuorumWithout(s, entry.id)) {
-    return pod?.leaving === true
+  const hasFailed = statefulSetMembers(s).some((member) => member.id === target && isDown(member));
+  if (!isRemovalRequested(s) || !(hasFailed || areAllServing(s)) || !hasQuorumWithout(s, entry.id)) {
+    // labelOldPods verifies the Pod of a StatefulSet before it gets clients again.
+    return pod?.leaving === true && oldStatefulSet(s) === undefined
       ? { do: 'LabelOldMember', pod: pod.name, leaves: false }
       : endOperation('RemoveOldMember', target, 'abandoned');
   }

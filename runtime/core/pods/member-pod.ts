@@ -19,8 +19,8 @@ import {
   PEER_TLS_VOLUME,
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { canonicalQuantity } from '../../../api/quantity.ts';
 import type { Trust } from '../cluster/trust.ts';
+import { volumeRecord } from '../cluster/volume-record.ts';
 import { metadataRecord } from './template-metadata.ts';
 
 export type Incarnation = {
@@ -145,16 +145,6 @@ const withGatewayCertificate = (pod: PodSpec, cluster: string): PodSpec => {
     ),
     volumes: [...(pod.volumes ?? []), { name: GATEWAY_TLS_VOLUME, secret }],
   };
-};
-
-/**
- * Records the class and size that a volume is created with. They cannot be read back from the PersistentVolumeClaim,
- * because Kubernetes fills in the default class.
- */
-export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | undefined => {
-  if (volumeClaimTemplate === undefined) return undefined;
-  const { storageClassName = null, resources } = volumeClaimTemplate.spec;
-  return JSON.stringify([storageClassName, canonicalQuantity(resources?.requests?.storage ?? '')]);
 };
 
 export type VolumeInput = Pick<Incarnation, 'namespace' | 'member' | 'spec' | 'token' | 'clusterUID'>;

@@ -3,7 +3,9 @@
  * recovery from the new members they could come back and accept writes as a second cluster. No recovery therefore
  * starts until the old members are gone.
  */
-import { mayOldMembersRun, oldMemberStatuses } from '../cluster/old-members.ts';
+
+import { hasOldMembers, mayOldMembersRun, oldMemberStatuses } from '../cluster/old-members.ts';
+import { oldStatefulSet, statefulSetMembers } from '../cluster/old-pods.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
 import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -11,8 +13,13 @@ import type { Step } from '../cluster/steps.ts';
 export const OLD_MEMBERS_FIRST =
   'restart the old members of the takeover, because they may have the latest data. If they are permanently lost, delete their StatefulSet and Pods but keep spec.takeover, and this message will then explain how to recover without them';
 
+/** Whether old members may hold the only copy of the data. Adopted ones are given up by deleting their Pods. */
+export const mayOldMembersHaveData = (s: Unlisted): boolean =>
+  hasOldMembers(s) && (oldStatefulSet(s) === undefined || mayOldMembersRun(s));
+
 const suggestRemedy = (s: Unlisted, unreachable: readonly string[]): string => {
-  if (s.occupied.length === 0) return 'restart the old members, because no new member has their data yet';
+  if (s.occupied.length === 0 && oldStatefulSet(s) === undefined)
+    return 'restart the old members, because no new member has their data yet';
   return oldMemberStatuses(s).some(({ name }) => unreachable.includes(name))
     ? OLD_MEMBERS_FIRST
     : 'the old members have all the data, but need the missing voters to serve it';
@@ -30,7 +37,11 @@ export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
   }));
   const all = [...own, ...old];
   const withLeader = all.filter(({ answer }) => answer?.leaderId !== undefined).length;
-  if (withLeader >= majority(all.length)) return undefined;
+  // An unresponsive member whose Pod is ready may only be cut off from the controller.
+  const cutOff = statefulSetMembers(s).filter(
+    ({ id, serving }) => serving && old.some((one) => one.id === id && one.answer === undefined),
+  );
+  if (withLeader + cutOff.length >= majority(all.length)) return undefined;
   const unreachable = all.filter(({ answer }) => answer === undefined).map(({ name }) => name);
   return wait(
     'QuorumLost',

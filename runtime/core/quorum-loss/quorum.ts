@@ -17,7 +17,7 @@ import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
-import { lostWithOldMembers } from './old-members.ts';
+import { lostWithOldMembers, mayOldMembersHaveData } from './old-members.ts';
 import {
   adviceForCopiedVolumes,
   adviceWithoutSnapshot,
@@ -54,8 +54,7 @@ export const dataLost: Rule<Unlisted> = {
   about: 'DataLost',
   evaluate: (s) => {
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
-    // During a takeover, the old members have the data.
-    if (hasOldMembers(s) || !s.occupied.every(hasLostData)) return undefined;
+    if (mayOldMembersHaveData(s) || !s.occupied.every(hasLostData)) return undefined;
     // Ignore the members' own Pods, which have no data because they have terminated or never ran before losing their
     // volume.
     const known = s.occupied.flatMap(({ pod }) => (pod === undefined ? [] : [pod.uid]));
@@ -64,7 +63,9 @@ export const dataLost: Rule<Unlisted> = {
       const why = `${one.name} exists but is not recorded for any member; it may hold the data, so the operator does not discard anything yet`;
       return wait('ClusterUnreachable', why, RETRY_MS);
     }
-    const lost = 'no member has a Pod or volume with its data any more';
+    const lost = hasOldMembers(s)
+      ? 'the old members have no Pods. If their volumes are intact, recreate or scale up their StatefulSet instead of recovering'
+      : 'no member has a Pod or volume with its data any more';
     const foreign = describeForeignObjects(s);
     if (foreign !== undefined) return wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS);
     const confirmation = evaluateConfirmation(s);

@@ -13,7 +13,7 @@ import { hasLostData, hasQuorumWithout } from '../pods/member-predicates.ts';
 import { holdRepair } from './repair-budget.ts';
 
 /** A reboot takes minutes, and waiting for it is cheaper than copying the database to a new member. */
-const DEFAULT_TIMEOUTS: Timeouts = { nodeMs: 600_000, memoryNodeMs: 60_000 };
+export const DEFAULT_TIMEOUTS: Timeouts = { nodeMs: 600_000, memoryNodeMs: 60_000 };
 
 export type NodeLoss = {
   /**

@@ -7,13 +7,42 @@
 
 import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
-import { activeAlarms, hasHeadroom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
+import { activeAlarms, hasHeadroom, isFragmented, reportedSpace, type Space, spaceOf } from '../cluster/alarms.ts';
+import { healthyOldMember, isAdopted, isHealthy } from '../cluster/old-members.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
-import type { Step } from '../cluster/steps.ts';
+import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
+import type { ObjectName, Step } from '../cluster/steps.ts';
 import { holdRepair, mayRepair } from './repair-budget.ts';
 
-export type Measured = { readonly slot: Slot; readonly space: Space };
+export type Measured = {
+  readonly name: string;
+  readonly id: string;
+  readonly pod: ObjectName;
+  /** Its slot, which is charged for repairs. A member that is adopted in place borrows an empty one. */
+  readonly slot: Slot;
+  readonly space: Space;
+};
+
+const measureOwn = (s: ClusterState): readonly Measured[] =>
+  s.occupied.flatMap((slot) => {
+    const { member, memberID: id, pod } = slot;
+    const space = spaceOf(slot);
+    return space === undefined || id === undefined || pod === undefined
+      ? []
+      : [{ name: member.name, id, pod: named(pod), slot, space }];
+  });
+
+const measureAdopted = (s: ClusterState): readonly Measured[] =>
+  statefulSetMembers(s).flatMap(({ name, id, pod }, index) => {
+    const [slot, etcd] = [s.slots[index], healthyOldMember(s, id)?.etcd];
+    return slot === undefined || etcd?.known !== true || pod?.deleting !== false
+      ? []
+      : [{ name, id, pod: named(pod), slot, space: reportedSpace(etcd.value, slot.member) }];
+  });
+
+/** The members that report their database size. */
+const measure = (s: ClusterState): readonly Measured[] => (isAdopted(s) ? measureAdopted(s) : measureOwn(s));
 
 /**
  * Applies the smallest in-use size of any voter to all of them, since they hold the same keys. etcd counts free pages
@@ -22,23 +51,18 @@ export type Measured = { readonly slot: Slot; readonly space: Space };
  */
 const withSmallestInUse = (all: readonly Measured[]): readonly Measured[] => {
   const [least] = all.map(({ space }) => space.inUse).toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-  return least === undefined ? all : all.map(({ slot, space }) => ({ slot, space: { ...space, inUse: least } }));
+  return least === undefined ? all : all.map((one) => ({ ...one, space: { ...one.space, inUse: least } }));
 };
 
 /**
  * All members with their database sizes, the leader last. Undefined unless each is a healthy voter that reports them.
  */
 export const measureVoters = (s: Listed): readonly Measured[] | undefined => {
-  const all: Measured[] = [];
-  for (const { id, isLearner } of s.observed.membership.value.members) {
-    const slot = s.occupied.find(({ memberID }) => memberID === id);
-    const space = slot === undefined ? undefined : spaceOf(slot);
-    if (isLearner || slot === undefined || space === undefined || !isHealthyVoter(slot)) return undefined;
-    all.push({ slot, space });
-  }
+  const all = measure(s).filter(({ id }) => isHealthy(s, id));
+  if (!s.observed.membership.value.members.every(({ id }) => all.some((one) => one.id === id))) return undefined;
   return withSmallestInUse(all).toSorted(
     (a, b) =>
-      Number(isLeader(s, a.slot)) - Number(isLeader(s, b.slot)) || a.slot.member.ordinal - b.slot.member.ordinal,
+      Number(a.id === s.leaderID) - Number(b.id === s.leaderID) || a.slot.member.ordinal - b.slot.member.ordinal,
   );
 };
 
@@ -51,17 +75,16 @@ const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefin
   if (full.some(({ space }) => !isFragmented(space))) return undefined;
   const [next] = full;
   if (next === undefined) return disarm(s, all);
-  const { slot, space } = next;
-  if (slot.pod === undefined || slot.memberID === undefined) return undefined;
+  const { name, id, pod, slot, space } = next;
   if (mayRepair(s, slot, 'SpaceFragmented').may !== 'begin') return undefined;
   // etcd would block reads as well until the snapshot has been read to its end. spaceExhausted reports the wait.
   if (s.observed.snapshotting !== undefined) return undefined;
-  const successor = all.find((other) => other.slot !== slot)?.slot.memberID;
-  if (isLeader(s, slot) && successor !== undefined) return { do: 'MoveLeader', from: slot.memberID, to: successor };
+  const successor = all.find((other) => other.id !== id)?.id;
+  if (id === s.leaderID && successor !== undefined) return { do: 'MoveLeader', from: id, to: successor };
   return {
     do: 'Defragment',
-    target: slot.member.name,
-    pod: named(slot.pod),
+    target: name,
+    pod,
     inUse: space.inUse,
     why: `its database file has grown to ${formatBytes(space.size)} with a quota of ${formatBytes(space.quota)}, but only ${formatBytes(space.inUse)} are in use`,
     repair: { member: slot.member.name, cause: 'SpaceFragmented' },
@@ -76,7 +99,7 @@ const spaceAlarms = (s: ClusterState): readonly EtcdAlarm[] =>
  * the members that raised it have been removed.
  */
 const alarmedMember = (s: ClusterState, all: readonly Measured[]): Slot | undefined =>
-  spaceAlarms(s).flatMap(({ memberId }) => all.find(({ slot }) => slot.memberID === memberId)?.slot ?? [])[0];
+  spaceAlarms(s).flatMap(({ memberId }) => all.find(({ id }) => id === memberId)?.slot ?? [])[0];
 
 const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const alarms = spaceAlarms(s);
@@ -140,14 +163,10 @@ export const spaceExhausted: Rule<Listed> = {
       const message = `etcd rejects writes until its databases are defragmented, which has to wait for EtcdSnapshot ${snapshotting}. Delete that EtcdSnapshot to end the wait`;
       return wait('DefragWaiting', message, RETRY_MS);
     }
-    const sizes = s.occupied.flatMap((slot) => {
-      const of = spaceOf(slot);
-      return of === undefined
-        ? []
-        : [
-            `${slot.member.name} uses ${formatBytes(of.inUse)} of its ${formatBytes(of.size)} file, with a quota of ${formatBytes(of.quota)}`,
-          ];
-    });
+    const sizes = measure(s).map(
+      ({ name, space: { inUse, size, quota } }) =>
+        `${name} uses ${formatBytes(inUse)} of its ${formatBytes(size)} file, with a quota of ${formatBytes(quota)}`,
+    );
     return {
       do: 'AskHuman',
       reason: 'SpaceExhausted',

@@ -2,11 +2,13 @@
  * Reports what the function needs to know before it routes external clients to the members. SecurityEnforced is too
  * coarse for that: it is also False during a password change, which must not disconnect anyone.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { isAddress, urlHost } from '../../../api/hosts.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { isReplacingData } from '../certificates/passwords.ts';
 import { knownOr } from '../cluster/fact.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { covers, inUseOf, type ObservedLeaf } from '../cluster/trust.ts';
 
@@ -14,12 +16,11 @@ const isValidFor = ({ names, addresses = [] }: ObservedLeaf, host: string): bool
   isAddress(host) ? addresses.map(urlHost).includes(urlHost(host)) : names.some((pattern) => covers(pattern, host));
 
 /** Undefined without `spec.externalNames`. While no member can be observed, the last observation stands. */
-export const externalAccessStatus = ({
-  quorum,
-  occupied,
-  observed,
-}: ClusterState): EtcdQuorumStatus['externalAccess'] => {
+export const externalAccessStatus = (s: ClusterState): EtcdQuorumStatus['externalAccess'] => {
+  const { quorum, occupied, observed } = s;
   if (quorum?.spec.externalNames === undefined) return undefined;
+  // The Service could select the Pods of an adopted StatefulSet, whose certificates and settings are not verified.
+  if (statefulSetMembers(s).length > 0) return { mutualTLS: false, auth: false };
   const { tls, auth, externalNames } = quorum.spec;
   const { externalAccess: before = {} } = quorum.status;
   const pods = occupied.flatMap(({ pod }) => (pod?.config === undefined ? [] : [pod]));

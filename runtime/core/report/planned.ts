@@ -5,7 +5,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { desiredSize, hasOldMembers } from '../cluster/old-members.ts';
+import { desiredSize, hasOldMembers, isAdopted } from '../cluster/old-members.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
@@ -158,6 +158,7 @@ const phaseOfCurrentChange = (s: ClusterState): Phase => {
  */
 export const phaseInService = (s: ClusterState, down: readonly Slot[], problemMembers: ReadonlySet<string>): Phase => {
   const { operation } = s.quorum?.status ?? {};
+  if (s.occupied.length === 0 && isAdopted(s)) return 'Running';
   // Crossplane recreates the missing EtcdMembers. During a takeover, the old members are serving.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';
   if (down.some(({ member }) => problemMembers.has(member.name))) return 'Degraded';

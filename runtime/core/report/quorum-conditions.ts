@@ -9,7 +9,7 @@ import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { historyWarning } from '../cluster/history.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
+import { hasOldMembers, isAdopted } from '../cluster/old-members.ts';
 import { isHealthyVoter, isListed, majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
@@ -119,6 +119,10 @@ const progressing = (state: State): ConditionValue => {
   if (state.error?.reason === 'VolumeNotGrown') return { ...state.error, status: 'False' };
   const change = isReconciled ? currentCaRotation(s) : undefined;
   if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: describeCaRotation(change) };
+  if (isReconciled && isAdopted(s)) {
+    const message = 'the adopted members keep running until one fails or a spec change requires new Pods';
+    return { status: 'False', reason: 'AdoptedInPlace', message };
+  }
   if (isReconciled || phase === 'Paused') {
     const reason = phase === 'Paused' ? 'Paused' : 'Settled';
     return { status: 'False', reason, message: 'the cluster matches the spec' };

@@ -11,9 +11,10 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { listedOldMembers } from '../cluster/old-members.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
+import { currentRecord } from '../takeover/record.ts';
 import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';
@@ -45,19 +46,13 @@ const listMemberNames = (s: ClusterState, learners: boolean): string[] | undefin
       )
     : undefined;
 
-/** The takeover record, updated with the remaining old members. */
-const takingOver = (s: ClusterState): EtcdQuorumStatus['takingOver'] => {
-  const record = s.quorum?.status.takingOver;
-  return record === undefined || !s.observed.membership.known
-    ? record
-    : { ...record, oldMembers: listedOldMembers(s).map(({ id, name }) => ({ id, name })) };
-};
-
 const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus => {
   const { s, decision, phase, replicas, serving } = input;
   const { step, rule, about, sketch } = decision;
   const { status: before, generation } = quorum;
-  const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
+  const leader =
+    s.occupied.find((slot) => isLeader(s, slot))?.member.name ??
+    statefulSetMembers(s).find(({ id }) => id === s.leaderID)?.name;
   const values: Partial<Record<ConditionType<'EtcdQuorum'>, ConditionValue>> = {
     ...quorumConditions(input),
     ...omitUndefined({ CertificatesValid: certificatesCondition(s), SecurityEnforced: securityCondition(s) }),
@@ -76,7 +71,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       learners: listMemberNames(s, true) ?? before.learners,
       bootstrap: before.bootstrap,
       restored: before.restored,
-      takingOver: takingOver(s),
+      takingOver: currentRecord(s),
       returning: before.returning,
       restoring: before.restoring,
       pastRestores: before.pastRestores,
@@ -125,7 +120,8 @@ const detailFields = (status: EtcdQuorumStatus): unknown => ({
   leader: status.leader,
   voters: status.voters,
   learners: status.learners,
-  oldMembers: status.takingOver?.oldMembers.length,
+  // The revision changes with every write, so only its order of magnitude counts.
+  takingOver: status.takingOver && { ...status.takingOver, revision: status.takingOver.revision?.length },
   certificatesExpireAt: status.certificatesExpireAt,
   smallestVolumeSize: status.smallestVolumeSize,
   clientCA: status.clientCA,

@@ -3,6 +3,7 @@
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { knownOr } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
+import { isAdopted } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { membersWithoutGatewayCertificate, serverAsClient } from '../pods/json-gateway.ts';
 import { userExposure } from '../users/exposure.ts';
@@ -36,7 +37,8 @@ export const passwordWarning = ({ quorum, observed: { auth } }: ClusterState): C
     : undefined;
 
 /** A Pod's TLS settings are fixed at creation, so new settings are enforced only after a rollout. */
-const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
+const tlsGap = (s: ClusterState): Cause | undefined => {
+  const { quorum, occupied } = s;
   const { client, peer } = quorum?.spec.tls ?? {};
   const pods = occupied.flatMap(({ pod }) => (pod?.config === undefined ? [] : [pod]));
   const lacks = (section: string) => (pod: ObservedPod) =>
@@ -50,6 +52,9 @@ const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
     peer !== undefined &&
       pods.some(({ trust }) => trust?.unchecked === 'everything') &&
       'accept peers with any certificate, to allow the old members of a takeover to connect',
+    quorum?.status.takingOver?.peerAutoTLS === true &&
+      isAdopted(s) &&
+      'accept peers with any certificate, because they were adopted with --peer-auto-tls',
   ].filter((one) => one !== false);
   return gap === undefined ? undefined : { reason: 'TLSNotEnforced', message: `some members still ${gap}` };
 };
@@ -71,6 +76,10 @@ export const securityCondition = (s: ClusterState): ConditionValue | undefined =
   const { tls, auth } = s.quorum?.spec ?? {};
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
   const gap = tlsGap(s) ?? authNotEnforced(s) ?? gatewayGap(s) ?? userExposure(s.observed);
+  if (gap === undefined && isAdopted(s)) {
+    const message = 'the operator cannot verify which certificates the adopted members require';
+    return { status: 'Unknown', reason: 'AdoptedInPlace', message };
+  }
   return gap === undefined
     ? {
         status: 'True',

@@ -1,12 +1,15 @@
 /** The common input for all parts of a cluster's status: the planner's decision, the member states and the phase. */
+
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
+import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { type MemberReport, memberReport } from './member-report.ts';
+import { countServing, oldMemberProblem } from './old-members.ts';
 import { phaseInService, plannedOutage } from './planned.ts';
 
 export type Cause = { readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails };
@@ -82,6 +85,7 @@ const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<Statu
   if (operation?.kind === 'RestoreInPlace' && step.do === 'Wait' && step.reason !== 'Restoring') return 'Degraded';
   // The cluster has bootstrapped, but some members have not served yet.
   if (phase === 'Bootstrapping' && serving < replicas && serving < s.occupied.length) return 'Bootstrapping';
+  if (oldMemberProblem(s) !== undefined) return 'Degraded';
   return phaseInService(
     s,
     s.occupied.filter((slot) => !slot.serving && !isJoiningOrLeaving(s, slot)),
@@ -102,10 +106,10 @@ export const buildStatusInput = (
     decision,
     error,
     replicas: spec.replicas,
-    serving: s.occupied.filter(({ serving }) => serving).length,
+    serving: countServing(s),
     voters: membership.known
       ? membership.value.members.filter(({ isLearner }) => !isLearner).length
-      : (status.voters?.length ?? spec.replicas),
+      : (status.voters?.length ?? spec.replicas) + statefulSetMembers(s).length,
     problems: reports.filter(({ report }) => report.isProblem),
     unscheduled: reports.filter(({ report }) => !report.isProblem && report.reason === 'Unschedulable'),
   };

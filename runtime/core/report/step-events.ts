@@ -97,7 +97,17 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         reason: 'TakingOver',
         message: `taking EtcdSnapshot ${step.name} before new members join`,
       };
+    case 'ScaleDownStatefulSet':
+      return {
+        type: 'Normal',
+        reason: 'TakingOver',
+        message: `scaling StatefulSet ${step.name} down to ${step.replicas}, because the members in its other Pods have been removed`,
+      };
     case 'BeginTakeover':
+      if (step.inPlace === true) {
+        const message = `adopting the members of cluster ${step.clusterID} in place: ${step.oldMembers.map(({ name }) => name).join(', ')}`;
+        return { type: 'Normal', reason: 'AdoptedInPlace', message };
+      }
       return {
         type: 'Normal',
         reason: 'TakingOver',

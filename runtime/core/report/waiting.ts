@@ -1,14 +1,23 @@
 /** Determines whether a cluster matches its spec and, if not, why. */
+
 import type { Reason } from '../../../api/reasons.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import { hasOldMembers, isTakeoverConfirmed, isTakeoverRolledBack } from '../cluster/old-members.ts';
+import {
+  hasOldMembers,
+  isAdopted,
+  isTakeoverConfirmed,
+  isTakeoverRolledBack,
+  oldMemberStatuses,
+} from '../cluster/old-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
+import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
+import { oldMemberProblem } from './old-members.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
@@ -35,16 +44,24 @@ const takeoverProgress = (input: StatusInput): Cause | undefined => {
   const { s, replicas } = input;
   const { step } = input.decision;
   if (!hasOldMembers(s)) return undefined;
+  const problem = oldMemberProblem(s);
+  if (problem !== undefined) return problem;
   // The user may have to start an old member.
   if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
   const { takingOver: { oldMembers = [], size = 0, clusterID = '' } = {} } = s.quorum?.status ?? {};
   const reason = 'TakingOver';
+  if (isAdopted(s)) {
+    if (s.occupied.length > 0)
+      return { reason, message: 'the adopted members match the spec again, so the new members are being removed' };
+    const isComplete = input.serving === replicas && waitForFirstSnapshot(s) === undefined;
+    return isComplete ? undefined : { reason, message: 'the existing members are being adopted in place' };
+  }
   if (isTakeoverRolledBack(s)) {
     return { reason, message: 'the takeover is no longer confirmed in the spec, so the new members are being removed' };
   }
   if (!isTakeoverConfirmed(s)) {
     const message = `${size - oldMembers.length} of ${size} old members have been removed, so the takeover cannot be undone; set spec.takeover.clusterID to "${clusterID}" again to complete it`;
-    return { reason: 'TakeoverConsent', message };
+    return { reason: 'TakeoverConsent', message, details: { clusterID } };
   }
   const keepsOldMembers = s.quorum?.spec.takeover?.keepOldMembers === true;
   if (keepsOldMembers && s.occupied.length >= replicas) return undefined;
@@ -63,7 +80,7 @@ const membershipChangeProgress = (input: StatusInput): Cause | undefined => {
   const { s, phase, replicas } = input;
   const { kind, target } = s.quorum?.status.operation ?? {};
   const takeover = takeoverProgress(input);
-  if (takeover !== undefined) return takeover;
+  if (takeover !== undefined || isAdopted(s)) return takeover;
   const missing = s.clusterID !== undefined && SERVING_PHASES.has(phase) ? replicas - s.occupied.length : 0;
   if (kind === 'RemoveOrphan') {
     const message = `etcd still lists ${target}, which no longer exists; removing it from the member list`;
@@ -139,7 +156,8 @@ const rolloutProgress = (s: ClusterState): Cause => {
 
 /** Alarms cannot be read while no member responds, so Ready keeps its last value. */
 const hasNoAlarm = (s: ClusterState): boolean =>
-  s.occupied.some(({ pod }) => pod?.etcd.known === true)
+  s.occupied.some(({ pod }) => pod?.etcd.known === true) ||
+  oldMemberStatuses(s).some(({ answer }) => answer !== undefined)
     ? activeAlarms(s).length === 0
     : s.quorum?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
@@ -216,7 +234,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
   const outdated = countOutdated(s);
   const isReconciled =
     SERVING_PHASES.has(phase) &&
-    s.occupied.length === replicas &&
+    (s.occupied.length === replicas || isAdopted(s)) &&
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&

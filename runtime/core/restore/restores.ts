@@ -113,6 +113,11 @@ export const findClusterBlocker = ({
     );
   }
   // The old members would keep serving the replaced data alongside the restored cluster.
+  if (takingOver?.inPlace === true)
+    return waits(
+      'RestoreWaiting',
+      'members that are adopted in place cannot be restored: set spec.takeover.mode to Join',
+    );
   if (takingOver !== undefined && takingOver.oldMembers.length > 0) {
     return waits('RestoreWaiting', 'the takeover has to finish first, because old members still exist');
   }

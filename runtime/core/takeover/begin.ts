@@ -4,25 +4,42 @@
  */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { hasOldMembers, isTakeoverConfirmed, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
-import type { Rule } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isListed, type Recorded } from '../cluster/state.ts';
-import type { Step } from '../cluster/steps.ts';
+import type { Step, StepOf } from '../cluster/steps.ts';
 import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
 import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 import { checkTakeover } from './checks.ts';
 
-const beginTakeoverStep = (clusterID: string, oldMembers: readonly EtcdMember[]): Step => ({
+const beginTakeoverStep = (clusterID: string, oldMembers: readonly EtcdMember[]): StepOf<'BeginTakeover'> => ({
   do: 'BeginTakeover',
   clusterID,
   oldMembers: oldMembers.map(({ id, name }) => ({ id, name })),
 });
 
-const manualAction = (reason: 'TakeoverBlocked' | 'TakeoverConsent', message: string): Step => ({
+const blocked = (message: string): Step => ({ do: 'AskHuman', reason: 'TakeoverBlocked', message });
+
+const askForConsent = (clusterID: string, message: string): Step => ({
   do: 'AskHuman',
-  reason,
+  reason: 'TakeoverConsent',
   message,
+  details: { clusterID },
 });
+
+/** A StatefulSet is checked and recorded only at the start, and members must not join against the user's wish. */
+const lateAdoption = ({ quorum: { spec, status }, occupied }: Recorded): Step | undefined =>
+  spec.takeover?.mode === 'InPlace' && status.takingOver?.statefulSet === undefined && occupied.length === 0
+    ? blocked(
+        'this takeover began without spec.takeover.statefulSet; to adopt the members in place, remove spec.takeover.clusterID, delete this EtcdCluster and apply it again',
+      )
+    : undefined;
+
+/** Crossplane updates the EtcdMembers after the EtcdQuorum, which would look like a spec change after the adoption. */
+const waitForMemberSpec = ({ quorum: { spec }, observed: { members } }: Recorded): Step | undefined =>
+  spec.takeover?.statefulSet === undefined || members[0]?.spec.version === spec.version
+    ? undefined
+    : wait('Creating', 'waiting for Crossplane to write the EtcdMembers', RETRY_MS);
 
 /** Applies once the new members have been removed again because the user withdrew the confirmation. */
 const afterRollback = (s: Recorded, clusterID: string): Step | undefined => {
@@ -31,7 +48,7 @@ const afterRollback = (s: Recorded, clusterID: string): Step | undefined => {
   // AskHuman ends planning, so clean up first, or the Pod of a removed learner would keep failing forever.
   const cleanup = isListed(s) ? deleteLeftovers.evaluate(s) : undefined;
   const message = `the members of cluster ${clusterID} are running as they did before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
-  return cleanup ?? manualAction('TakeoverConsent', message);
+  return cleanup ?? askForConsent(clusterID, message);
 };
 
 /** Whether one of this operator's members has joined the cluster behind the Service. */
@@ -64,7 +81,8 @@ const isResuming = ({ quorum: { spec, status }, observed: { retained } }: Record
 export const takeOver: Rule<Recorded> = {
   evaluate: (s) => {
     const { spec, status } = s.quorum;
-    if (status.takingOver !== undefined) return afterRollback(s, status.takingOver.clusterID);
+    if (status.takingOver !== undefined)
+      return afterRollback(s, status.takingOver.clusterID) ?? (hasOldMembers(s) ? lateAdoption(s) : undefined);
     if (spec.takeover === undefined || !mayHaveOldMembers(s.quorum)) return undefined;
     if (isResuming(s)) return undefined;
     const own = allPods(s).length + allVolumes(s).length;
@@ -75,29 +93,28 @@ export const takeOver: Rule<Recorded> = {
     if (hasJoined(s) && s.observed.membership.known) {
       const { clusterId } = s.observed.membership.value;
       const message = `a new member has already joined cluster ${clusterId}. To continue, set spec.takeover.clusterID to "${clusterId}"`;
-      return manualAction('TakeoverConsent', message);
+      return askForConsent(clusterId, message);
     }
     // The formCluster rule cleans up after an earlier bootstrap attempt.
     if (own > 0 && s.observed.membership.known) return undefined;
-    if (spec.replicas === 0)
-      return manualAction('TakeoverBlocked', 'replicas is 0: set it to the number of new members');
+    if (spec.replicas === 0) return blocked('replicas is 0: set it to the number of new members');
     const checked = checkTakeover(s);
-    if (checked.is === 'blocked') return manualAction('TakeoverBlocked', checked.why);
+    if (checked.is === 'blocked') return blocked(checked.why);
     const { clusterId: clusterID, members } = checked.membership;
     if (s.clusterID !== undefined && s.clusterID !== clusterID) {
-      return manualAction(
-        'TakeoverBlocked',
+      return blocked(
         `Service ${oldService(s.quorum, s.observed.cluster)} points to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
       );
     }
     if (spec.takeover.clusterID !== clusterID) {
       const names = members.map(({ name }) => name).join(', ');
       const given = spec.takeover.clusterID === undefined ? '' : ` instead of "${spec.takeover.clusterID}"`;
-      return manualAction(
-        'TakeoverConsent',
+      return askForConsent(
+        clusterID,
         `cluster ${clusterID} can be taken over (etcd ${checked.versions}, members ${names}). To confirm, set spec.takeover.clusterID to "${clusterID}"${given}`,
       );
     }
-    return beginTakeoverStep(clusterID, members);
+    const inPlace = spec.takeover.mode === 'InPlace';
+    return waitForMemberSpec(s) ?? { ...beginTakeoverStep(clusterID, members), ...(inPlace && { inPlace }) };
   },
 };

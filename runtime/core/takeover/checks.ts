@@ -2,6 +2,7 @@
  * Preflight checks for taking over an existing etcd cluster, which run before anything is changed. Each one guards
  * against a way in which a takeover could damage the old cluster or get stuck halfway.
  */
+
 import { compareVersions, needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import type { EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
 import type { ObservedOldMember } from '../cluster/observed.ts';
@@ -12,6 +13,7 @@ import { authProblem, loginProblem, tokenProblem } from './auth.ts';
 import { capacityProblem } from './capacity.ts';
 import { operatorProblem } from './old-operators.ts';
 import { peerProblem } from './peers.ts';
+import { statefulSetProblem } from './stateful-set-checks.ts';
 
 type RespondingMember = ObservedOldMember & { readonly answer: EtcdMemberStatus };
 
@@ -58,6 +60,7 @@ const checkCluster = (s: Recorded, responding: readonly RespondingMember[], serv
   if (versions === undefined) return blocked('an old member does not report its etcd version');
   const problem =
     versionProblem(versions, s.quorum.spec.version) ??
+    statefulSetProblem(s, responding, versions) ??
     peerProblem(s, members) ??
     authProblem(s, versions) ??
     tokenProblem(statuses) ??

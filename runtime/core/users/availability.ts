@@ -30,6 +30,13 @@ export const findUnavailability = (
   if (spec.auth?.enabled !== true)
     return unavailable(cluster, 'AuthNotEnabled', 'which does not have spec.auth.enabled', false);
   if (spec.replicas === 0) return unavailable(cluster, 'ClusterPaused', 'which is paused', false);
+  if (status.takingOver?.inPlace === true)
+    return unavailable(
+      cluster,
+      'UserPending',
+      'whose members are adopted in place; set spec.takeover.mode to Join',
+      true,
+    );
   // While the old members of a takeover remain, the users in etcd may belong to the EtcdUsers of the old cluster.
   if ((status.takingOver?.oldMembers.length ?? 0) > 0)
     return unavailable(cluster, 'UserPending', 'whose takeover has not finished', true);

@@ -1,0 +1,35 @@
+/** Reports the state of the old members that run in the StatefulSet of a takeover. */
+import { knownOr } from '../cluster/fact.ts';
+import { isAdopted } from '../cluster/old-members.ts';
+import { type StatefulSetMember, statefulSetMembers } from '../cluster/old-pods.ts';
+import type { ClusterState } from '../cluster/state.ts';
+
+const describeProblem = (s: ClusterState, { name, pod, hasWrongData }: StatefulSetMember): string | undefined => {
+  if (hasWrongData) return "it runs without the cluster's data";
+  if (pod === undefined) return 'its Pod is missing';
+  if (pod.deleting) return 'its Pod is terminating';
+  if (pod.containers.some(({ ready, lastExit }) => !ready && lastExit?.reason === 'OOMKilled'))
+    return 'it ran out of memory; raise spec.resources.limits.memory';
+  if (!pod.ready) return 'its Pod is not ready';
+  const endpoint = knownOr(s.observed.oldMembers, []).find((one) => one.name === name);
+  if (endpoint === undefined) return 'it is not an endpoint of the Service in spec.takeover';
+  return endpoint.etcd.known ? undefined : `it does not respond to the operator (${endpoint.etcd.why})`;
+};
+
+/** Undefined if all of them are healthy, apart from one that is being removed. */
+export const oldMemberProblem = (
+  s: ClusterState,
+): { readonly reason: 'OldMemberDown'; readonly message: string } | undefined => {
+  const problems = statefulSetMembers(s).flatMap((member) => {
+    const problem = member.id === s.quorum?.status.operation?.target ? undefined : describeProblem(s, member);
+    return problem === undefined ? [] : [`${member.name}: ${problem}`];
+  });
+  return problems.length === 0 ? undefined : { reason: 'OldMemberDown', message: problems.join('; ') };
+};
+
+/** The number of members that serve clients. Old members make up for new ones that do not serve yet. */
+export const countServing = (s: ClusterState): number => {
+  const own = s.occupied.filter(({ serving }) => serving).length;
+  const old = statefulSetMembers(s).filter(({ serving }) => serving).length;
+  return isAdopted(s) ? old : Math.max(own, Math.min(own + old, s.quorum?.spec.replicas ?? 0));
+};

@@ -1,0 +1,106 @@
+/**
+ * Manages the StatefulSet of a takeover, which keeps the old Pods running. The controller routes clients to those Pods,
+ * removes a member that has failed, and scales the StatefulSet down as its members leave.
+ */
+import { ROLE_VOTER } from '../../../api/names.ts';
+import { knownOr } from '../cluster/fact.ts';
+import { healthyOldMember, isAdopted } from '../cluster/old-members.ts';
+import { isDown, oldStatefulSet, type StatefulSetMember, statefulSetMembers } from '../cluster/old-pods.ts';
+import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { ClusterState, Listed, Recorded } from '../cluster/state.ts';
+import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
+import { beginOldMemberRemoval, isRemovalRequested } from '../members/old-members.ts';
+import { isFailing } from '../pods/crash-loop.ts';
+import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { hasCorruptAlarm } from '../repair/corrupt.ts';
+import { DEFAULT_TIMEOUTS } from '../repair/lost-nodes.ts';
+
+/** The StatefulSet creates its Pods without this cluster's labels, so each new Pod is verified before it gets clients. */
+export const labelOldPods: Rule<Recorded> = {
+  deferOnFailure: () => true,
+  evaluate: (s) => {
+    if (oldStatefulSet(s) === undefined) return undefined;
+    const members = statefulSetMembers(s);
+    for (const { name, uid, ip, role, deleting, cluster = s.observed.cluster } of s.observed.oldPods ?? []) {
+      if (deleting || cluster !== s.observed.cluster) continue;
+      const member = members.find((one) => one.name === name);
+      const leaves = member === undefined || member.hasWrongData;
+      // The endpoint may still have the address of the previous Pod with this name.
+      const joins =
+        !leaves &&
+        member.id !== s.quorum.status.operation?.target &&
+        ip !== undefined &&
+        healthyOldMember(s, member.id)?.ip === ip;
+      if (role === ROLE_VOTER ? leaves : joins) return { do: 'LabelOldMember', pod: name, uid, leaves };
+    }
+    return undefined;
+  },
+};
+
+/** Removing a member ends the adoption for good, so even a crash loop gets time to end by itself. */
+const MIN_DOWN_MS = 60_000;
+
+const describeFailure = (s: ClusterState, member: StatefulSetMember): string | undefined => {
+  if (!isDown(member) || member.downSince === undefined) return undefined;
+  const downMs = s.observed.now - Date.parse(member.downSince);
+  const containers = member.pod?.containers ?? [];
+  // A replacement would run out of memory too, unless the spec has been changed.
+  const needsMemory = isAdopted(s) && containers.some(({ lastExit }) => lastExit?.reason === 'OOMKilled');
+  if (downMs < MIN_DOWN_MS || needsMemory) return undefined;
+  if (member.hasWrongData) return "it runs without the cluster's data";
+  if (containers.some(isFailing)) return 'its Pod is crash-looping';
+  const { nodeMs } = s.observed.timeouts ?? DEFAULT_TIMEOUTS;
+  return downMs < nodeMs ? undefined : `it has been down since ${member.downSince}`;
+};
+
+export const removeFailedOldMember: Rule<Listed> = {
+  evaluate: (s) => {
+    if (!isRemovalRequested(s)) return undefined;
+    for (const member of statefulSetMembers(s)) {
+      const why = describeFailure(s, member);
+      if (why !== undefined && hasQuorumWithout(s, member.id)) return beginOldMemberRemoval(member, why);
+    }
+    return undefined;
+  },
+};
+
+/** The Pods of removed members crash-loop, and on emptied volumes they could bootstrap a second cluster. */
+export const scaleDownStatefulSet: Rule<Listed> = {
+  deferOnFailure: () => true,
+  evaluate: (s) => {
+    const statefulSet = oldStatefulSet(s);
+    if (statefulSet === undefined || !isRemovalRequested(s)) return undefined;
+    const { name } = statefulSet;
+    if (s.quorum.spec.takeover?.statefulSet !== name) return undefined;
+    const replicas = Math.max(0, ...statefulSetMembers(s).map(({ ordinal = Number.POSITIVE_INFINITY }) => ordinal + 1));
+    if (replicas >= statefulSet.replicas) return undefined;
+    const pods = (s.observed.oldPods ?? []).filter(({ ordinal }) => ordinal >= replicas);
+    // A start script may have added a removed member again under a new ID.
+    const hasRejoined = knownOr(s.observed.oldMembers, []).some(
+      ({ name: pod, etcd }) =>
+        pods.some((one) => one.name === pod) &&
+        etcd.known &&
+        s.observed.membership.value.members.some(({ id }) => id === etcd.value.memberId),
+    );
+    return hasRejoined ? undefined : { do: 'ScaleDownStatefulSet', name, replicas, pods: pods.map(named) };
+  },
+};
+
+/** Polls, because no watch reports a Pod that the StatefulSet has recreated without this cluster's labels. */
+export const waitForAdoptedMembers: Rule<Listed> = {
+  evaluate: (s) => {
+    if (!isAdopted(s)) return undefined;
+    if (hasCorruptAlarm(s)) {
+      return {
+        do: 'AskHuman',
+        reason: 'CorruptAlarm',
+        message:
+          'etcd reports that the data of the adopted members differs. Compare them with "etcdctl endpoint hashkv --cluster", remove the one that differs with "etcdctl member remove", and run "etcdctl alarm disarm"',
+      };
+    }
+    const late = statefulSetMembers(s).filter(({ serving, healthy }) => !serving || !healthy);
+    return late.length === 0
+      ? waitForFirstSnapshot(s)
+      : wait('OldMemberDown', `waiting for ${late.map(({ name }) => name).join(', ')} to serve clients`, RETRY_MS);
+  },
+};
