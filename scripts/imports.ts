@@ -14,6 +14,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'report',
     'successors.ts',
     'plan.ts',
+    'suspension.ts',
     'invariants.ts',
     'invariants',
     'users',

@@ -118,6 +118,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         version: cluster.version,
         medium: isMemory(cluster) ? 'Memory' : '',
         ...omitUndefined({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
+        ...omitUndefined({ suspend: cluster.spec.suspend }),
         ...tlsAndAuth(request, cluster),
         ...omitUndefined({ externalNames: cluster.spec.externalService?.names }),
         ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),

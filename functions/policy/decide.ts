@@ -72,10 +72,11 @@ const resolveSpec = (accepted: Accepted): ResolvedSpec => ({
 });
 
 /**
- * Fields whose changes do not count as an edit. Autoscalers write `replicas`, `recovery` is set during quorum loss, and
- * `takeover` while members join or leave. None of these is a good time to restart members for new defaults.
+ * Fields whose changes do not count as an edit. Autoscalers write `replicas`, `recovery` is set during quorum loss,
+ * `takeover` while members join or leave, and `suspend` during maintenance. None of these is a good time to restart
+ * members for new defaults.
  */
-const NOT_AN_EDIT = { replicas: undefined, recovery: undefined, takeover: undefined };
+const NOT_AN_EDIT = { replicas: undefined, recovery: undefined, takeover: undefined, suspend: undefined };
 
 const isEdited = (accepted: Accepted, cluster: EtcdClusterSpec): boolean =>
   !equalJson({ ...accepted.claim, ...NOT_AN_EDIT }, { ...cluster, ...NOT_AN_EDIT });

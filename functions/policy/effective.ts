@@ -43,6 +43,7 @@ const USER_ONLY_FIELDS: ProtectedFields<{ spec: EtcdClusterSpec }> = {
   'spec.bootstrap': ({ spec }) => asRecord(spec).bootstrap,
   'spec.recovery': ({ spec }) => asRecord(spec).recovery,
   'spec.takeover': ({ spec }) => asRecord(spec).takeover,
+  'spec.suspend': ({ spec }) => asRecord(spec).suspend,
   'spec.storage.medium': ({ spec }) => asRecord(asRecord(spec).storage).medium,
 };
 

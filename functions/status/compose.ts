@@ -212,6 +212,7 @@ const isStatusCurrent = (request: RunFunctionRequest, cluster: Cluster): boolean
     hasObservedGeneration(quorum) &&
     spec.replicas === cluster.replicas &&
     spec.version === cluster.version &&
+    spec.suspend === cluster.spec.suspend &&
     areMembersUpToDate(request)
   );
 };

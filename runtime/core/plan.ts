@@ -25,6 +25,7 @@ import {
   isBootstrapped,
   isListed,
   isRecorded,
+  isSuspended,
   isUnbootstrapped,
   isUnlisted,
   type Listed,
@@ -50,6 +51,7 @@ import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
+import { evaluateWhileSuspended, SUSPENDED } from './suspension.ts';
 import { takeOver } from './takeover/begin.ts';
 import {
   labelOldPods,
@@ -256,15 +258,17 @@ const evaluateRules = (s: ClusterState, failedRules: readonly string[], heldRule
   let deferred: RuleResult | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
-    for (const [rule, { about, evaluate: result, deferOnFailure }] of rules) {
-      const step = rule === heldRule ? undefined : result(s);
+    for (const [rule, definition] of rules) {
+      if (rule === heldRule) continue;
+      const { about, evaluate, deferOnFailure } = definition;
+      const step = isSuspended(s) ? evaluateWhileSuspended(definition, s) : evaluate(s);
       if (step === undefined) continue;
       const found = { rule, step, ...omitUndefined({ about, deferOnFailure: deferOnFailure?.(s) }) };
       if (found.deferOnFailure !== true || !failedRules.includes(rule)) return found;
       deferred ??= found;
     }
   }
-  return deferred ?? SETTLED;
+  return deferred ?? (isSuspended(s) ? { rule: 'suspended', step: { do: 'Wait', ...SUSPENDED } } : SETTLED);
 };
 
 /**

@@ -7,7 +7,7 @@ import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { hasSpecChanged } from './adopted-spec.ts';
 import { knownOr } from './fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from './observed.ts';
-import { type ClusterState, isHealthyVoter } from './state.ts';
+import { type ClusterState, isHealthyVoter, isSuspended } from './state.ts';
 
 /** Whether this is a takeover whose old members may still exist. A cluster that bootstrapped itself never is. */
 export const mayHaveOldMembers = ({ spec, status }: ObservedQuorum): boolean =>
@@ -101,7 +101,11 @@ export const isAdopted = (s: ClusterState): boolean => {
 };
 
 /** Whether the cluster is paused. It cannot be during a takeover, because the old members need the new ones' votes. */
-export const isPaused = (s: ClusterState): boolean => s.quorum?.spec.replicas === 0 && !hasOldMembers(s);
+export const isPaused = (s: ClusterState): boolean =>
+  s.quorum?.spec.replicas === 0 &&
+  !hasOldMembers(s) &&
+  // The Pods of a suspended cluster are not stopped.
+  !(isSuspended(s) && s.occupied.some(({ pod }) => pod !== undefined));
 
 /** How many members this operator should run. */
 export const desiredSize = (s: ClusterState): number => {

@@ -82,6 +82,8 @@ export const isBootstrapped = (s: ClusterState): s is Bootstrapped => isRecorded
 export const isListed = (s: ClusterState): s is Listed => isBootstrapped(s) && s.observed.membership.known;
 export const isUnlisted = (s: ClusterState): s is Unlisted => isBootstrapped(s) && !s.observed.membership.known;
 
+export const isSuspended = (s: ClusterState): boolean => s.quorum?.spec.suspend === true;
+
 /** The most frequent value. Ties go to the smallest, so that the order of the records does not matter. */
 const mostFrequent = (records: readonly (string | undefined)[]): string | undefined => {
   const counts = new Map<string, number>();

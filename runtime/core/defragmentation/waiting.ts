@@ -45,6 +45,8 @@ const findBlocker = ({ quorum, first, snapshotting }: DefragObserved): { reason:
   if (quorum === undefined)
     return { reason: 'ClusterNotFound', message: 'the EtcdCluster does not exist in this namespace' };
   const { spec, status } = quorum;
+  if (spec.suspend === true)
+    return { reason: 'ClusterSuspended', message: 'the cluster is suspended: remove its spec.suspend to continue' };
   if (spec.replicas === 0) {
     return {
       reason: 'ClusterPaused',

@@ -6,7 +6,7 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../cluster/old-members.ts';
-import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from '../cluster/state.ts';
+import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
@@ -130,7 +130,7 @@ export const plannedOutage = (s: ClusterState, problemMembers: ReadonlySet<strin
   const isOnTime = s.occupied.every(
     (slot) => slot.serving || (!problemMembers.has(slot.member.name) && !isRestartOverdue(s, slot)),
   );
-  if (!isOnTime || s.quorum?.status.operation !== undefined) return undefined;
+  if (!isOnTime || isSuspended(s) || s.quorum?.status.operation !== undefined) return undefined;
   if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return 'Resuming';
   const [first, second] = s.occupied;
   return first === undefined || second !== undefined ? undefined : plannedPhaseFor(s, first);
@@ -162,6 +162,7 @@ export const phaseInService = (s: ClusterState, down: readonly Slot[], problemMe
   // Crossplane recreates the missing EtcdMembers. During a takeover, the old members are serving.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';
   if (down.some(({ member }) => problemMembers.has(member.name))) return 'Degraded';
+  if (isSuspended(s)) return down.length === 0 ? 'Running' : 'Degraded';
   if (operation?.kind === 'RestoreInPlace') return 'Restoring';
   const others = down.filter((slot) => !isOfReplacedCluster(s, slot));
   if (others.length < down.length && others.length === 0) return 'Restoring';

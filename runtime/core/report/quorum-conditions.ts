@@ -10,10 +10,11 @@ import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { historyWarning } from '../cluster/history.ts';
 import { hasOldMembers, isAdopted } from '../cluster/old-members.ts';
-import { isHealthyVoter, isListed, majority } from '../cluster/state.ts';
+import { isHealthyVoter, isListed, isSuspended, majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
 import { spaceExhausted } from '../repair/space.ts';
+import { SUSPENDED } from '../suspension.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { mayGetNewNode } from './planned.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
@@ -108,6 +109,7 @@ const describeCurrentWait = ({ decision: { about, step }, notReadyCause }: State
 
 const progressing = (state: State): ConditionValue => {
   const { s, decision, phase, isReconciled, notReadyCause } = state;
+  if (isSuspended(s)) return { status: 'False', ...SUSPENDED };
   // The other conditions report the full database, which would hide that the attempt to enlarge it has failed.
   const isFull = decision.step.do === 'AskHuman' && decision.step.reason === 'SpaceExhausted';
   const [notGrown] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];

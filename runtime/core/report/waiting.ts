@@ -189,6 +189,7 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
   }
   if (unscheduled.length > 0 && phase !== 'Degraded' && phase !== 'QuorumLost')
     return summarizeProblems(unscheduled, 'Unschedulable');
+  if (wait?.reason === 'ClusterSuspended' && phase !== 'Degraded') return accessProblem(s) ?? wait;
   if (wait?.reason === 'Downgrading' || wait?.reason === 'ReadFailed') return wait;
   if (phase === 'Updating') return rolloutProgress(s);
   const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));

@@ -104,6 +104,8 @@ export const findClusterBlocker = ({
   readonly status: EtcdQuorumStatus;
 }): Blocker | undefined => {
   const { operation, phase, restoring, takingOver } = status;
+  if (spec.suspend === true)
+    return waits('ClusterSuspended', 'the cluster is suspended: remove its spec.suspend to continue the restore');
   if (spec.replicas === 0)
     return waits('ClusterPaused', 'the cluster is paused: increase replicas to continue the restore');
   if (phase === 'QuorumLost') {

@@ -30,6 +30,7 @@ export const findUnavailability = (
   if (spec.auth?.enabled !== true)
     return unavailable(cluster, 'AuthNotEnabled', 'which does not have spec.auth.enabled', false);
   if (spec.replicas === 0) return unavailable(cluster, 'ClusterPaused', 'which is paused', false);
+  if (spec.suspend === true) return unavailable(cluster, 'ClusterSuspended', 'which is suspended', true, 'Unknown');
   if (status.takingOver?.inPlace === true)
     return unavailable(
       cluster,
