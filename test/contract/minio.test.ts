@@ -124,17 +124,12 @@ const backUpAndRestore = async (server: S3Server, destination: S3Destination) =>
   return { first, second };
 };
 
-/** MinIO finds an unfinished upload only by its exact key, and deletes stale ones itself. */
-const MINIO = { listsUploadsByPrefix: false };
-
 for (const kind of BUCKET_KINDS) {
-  storeContract(`MinIO, ${kind}`, async () => createS3Store(await createBucket(minio, kind)), MINIO);
+  storeContract(`MinIO, ${kind}`, async () => createS3Store(await createBucket(minio, kind)));
 }
 // Without retries, which would hide connections that the proxy has closed.
-storeContract(
-  'MinIO, through a proxy',
-  async () => createS3Store({ ...(await createBucket(minio, 'plain')), env: throughProxy() }, { maxAttempts: 1 }),
-  MINIO,
+storeContract('MinIO, through a proxy', async () =>
+  createS3Store({ ...(await createBucket(minio, 'plain')), env: throughProxy() }, { maxAttempts: 1 }),
 );
 
 describe('the agent takes, prunes and restores snapshots', () => {

@@ -19,11 +19,7 @@ const digest = async (bytes: AsyncIterable<Uint8Array>): Promise<string> => {
 const assertFailsWith = (work: Promise<unknown>, reason: StoreErrorReason): Promise<void> =>
   assert.rejects(work, (error) => error instanceof StoreError && error.reason === reason);
 
-export const storeContract = (
-  name: string,
-  open: () => Promise<SnapshotStore>,
-  { listsUploadsByPrefix = true } = {},
-): void => {
+export const storeContract = (name: string, open: () => Promise<SnapshotStore>): void => {
   describe(`snapshot store: ${name}`, () => {
     const basePrefix = `contract-${randomBytes(4).toString('hex')}/`;
     const key = (name_: string): string => `${basePrefix}${name_}`;
@@ -49,21 +45,6 @@ export const storeContract = (
       for (const text of ['first', 'second']) await store.putBytes(key('small/one'), Buffer.from(text));
       assert.equal(String(Buffer.concat(await Array.fromAsync(store.read(key('small/one'))))), 'second');
       assert.equal((await Array.fromAsync(store.list(key('small/')))).length, 1);
-      store.close();
-    });
-
-    test('removeUnfinished ends old uploads, and spares recent ones and stored objects', async () => {
-      const store = await open();
-      async function* interrupted(before: number): AsyncGenerator<Uint8Array> {
-        yield* inChunks(Buffer.alloc(9 * MIB));
-        await store.removeUnfinished(key('unfinished/'), before);
-      }
-      const put = (name: string, before: number) =>
-        store.put(key(`unfinished/${name}`), interrupted(before), { owner: 'a' });
-      await put('recent', Date.now() - 3_600_000);
-      if (listsUploadsByPrefix) await assert.rejects(put('old', Date.now() + 3_600_000), StoreError);
-      const left = await Array.fromAsync(store.list(key('unfinished/')), (object) => object.key);
-      assert.deepEqual(left, [key('unfinished/recent')]);
       store.close();
     });
 

@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, describe, test } from 'node:test';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import {
+  CreateBucketCommand,
+  CreateMultipartUploadCommand,
+  ListMultipartUploadsCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import { partBytes } from '../../runtime/adapters/s3/upload.ts';
-import { StoreError } from '../../runtime/ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { connect } from '../cluster/cluster.ts';
 import { storeContract } from './snapshot-store.contract.ts';
-
-const volume = await mkdtemp(join(tmpdir(), 'snapshots-'));
-after(() => rm(volume, { recursive: true, force: true }));
-storeContract('a volume', async () => createFileStore({ root: volume, name: 'backups' }));
 
 const { s3 } = await connect({ addons: ['s3'], progress: () => undefined });
 assert.ok(s3 !== undefined, 'the test cluster has an S3 server');
@@ -24,8 +27,41 @@ const admin = new S3Client({ endpoint: s3.hostEndpoint, region: s3.region, crede
 await admin.send(new CreateBucketCommand({ Bucket: bucket })).catch((error: Error) => {
   if (!error.name.startsWith('BucketAlready')) throw error;
 });
+const volume = await mkdtemp(join(tmpdir(), 'snapshots-'));
 after(() => admin.destroy());
+after(() => rm(volume, { recursive: true, force: true }));
+storeContract('a volume', async () => createFileStore({ root: volume, name: 'backups' }));
 storeContract('S3', async () => createS3Store(destination));
+
+// The uploads have no writer any more, as after a crash. A part that is still in flight can outlive an abort.
+describe('removeUnfinished deletes old uploads, and spares recent ones and stored objects', () => {
+  const directory = `unfinished-${randomUUID()}/`;
+  const check = async (store: SnapshotStore, begin: () => Promise<unknown>, count: () => Promise<number>) => {
+    await store.put(`${directory}whole`, Readable.from([Buffer.from('x')]), { owner: 'a' });
+    await begin();
+    await store.removeUnfinished(directory, Date.now() - 3_600_000);
+    assert.equal(await count(), 1);
+    await store.removeUnfinished(directory, Date.now() + 3_600_000);
+    assert.equal(await count(), 0);
+    assert.ok(await store.find(`${directory}whole`));
+    store.close();
+  };
+
+  test('on a volume', () =>
+    check(
+      createFileStore({ root: volume, name: 'backups' }),
+      () => writeFile(join(volume, directory, 'half.part'), 'x'),
+      async () => (await readdir(join(volume, directory))).filter((name) => name.startsWith('half')).length,
+    ));
+
+  test('in S3', () =>
+    check(
+      createS3Store(destination),
+      () => admin.send(new CreateMultipartUploadCommand({ Bucket: bucket, Key: `${directory}half` })),
+      async () =>
+        (await admin.send(new ListMultipartUploadsCommand({ Bucket: bucket, Prefix: directory }))).Uploads?.length ?? 0,
+    ));
+});
 
 describe('S3', () => {
   const reasonOf = async (other: Partial<S3Destination>): Promise<string> => {
