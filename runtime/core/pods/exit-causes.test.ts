@@ -117,6 +117,16 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'SigBus',
     /beyond the end of its database/,
   ],
+  [
+    'a truncated database, with the frames of bbolt cut off too',
+    {
+      exitCode: 2,
+      message:
+        'created by go.etcd.io/etcd/server/v3/storage.OpenBackend in goroutine 1\n\ngoroutine 120 m=nil [GC worker (idle)]:\n',
+    },
+    'SigBus',
+    /beyond the end of its database/,
+  ],
   ['a bus error that the kernel reports', { exitCode: 135, message: '' }, 'SigBus', /truncated/],
   [
     'a member that acknowledged more than its volume holds',

@@ -251,9 +251,9 @@ const findCause = (exit: Exit, text: string, detail: string | undefined): ExitCa
   if (signal === SIGTERM) return 'Stopped';
   if (signal === SIGKILL) return 'Killed';
   if (exit.exitCode === GO_CRASH) {
-    // The message may be truncated before the first line of the panic. A bbolt stack frame then indicates "unexpected
-    // fault address".
-    return /go\.etcd\.io\/bbolt/.test(text) ? 'SigBus' : 'PanicUnknown';
+    // The message may be truncated before the first line of the panic. A stack frame that reads or opens the database
+    // then indicates "unexpected fault address".
+    return /go\.etcd\.io\/bbolt|storage\.OpenBackend/.test(text) ? 'SigBus' : 'PanicUnknown';
   }
   return 'Unknown';
 };
