@@ -3,8 +3,10 @@
  * writes, recover a cluster, reserve a volume or run etcdctl. They inherit from the members whatever a namespace may
  * demand of a Pod.
  */
+
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
 import { equalJson } from './equal-json.ts';
+import { isForeignMember } from './foreign-member.ts';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
 import { GROUP, NON_ROOT_ID } from './names.ts';
 import { omitUndefined } from './omit-undefined.ts';
@@ -15,12 +17,9 @@ type StringMap = Readonly<Record<string, string>>;
 /** The part of an EtcdMember's spec that helper Pods are derived from. */
 export type HelperSource = Pick<EtcdMemberSpec, 'template' | 'helperPods' | 'helperTemplate'>;
 
-/**
- * The spec of any member of the cluster, since they differ only in their names. Another operator may have EtcdMembers
- * in the same API group. Those have no template.
- */
+/** The spec of any member of the cluster, since they differ only in their names. */
 export const helperSource = (cluster: string, members: readonly EtcdMember[]): EtcdMemberSpec | undefined =>
-  members.find(({ spec }) => spec.clusterName === cluster && Object.hasOwn(spec, 'template'))?.spec;
+  members.find((member) => member.spec.clusterName === cluster && !isForeignMember(member))?.spec;
 
 /**
  * The fields that helper Pods inherit from members and that policies can patch. Sidecars would keep a Pod running, a

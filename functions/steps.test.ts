@@ -54,7 +54,12 @@ const request = (step: StepName, environment: Environment = {}): RunFunctionRequ
 const existing = (ordinal: number, phase?: string, more: { metadata?: object; status?: object } = {}): object => ({
   apiVersion: API_VERSION,
   kind: 'EtcdMember',
-  metadata: { name: memberName('demo', ordinal), namespace: 'team-a', ...more.metadata },
+  metadata: {
+    labels: { 'etcd-operator.cozystack.io/member': `demo-${ordinal}` },
+    name: memberName('demo', ordinal),
+    namespace: 'team-a',
+    ...more.metadata,
+  },
   spec: { clusterName: 'demo' },
   ...(phase === undefined
     ? {}

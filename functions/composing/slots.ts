@@ -1,3 +1,4 @@
+import { isForeignMember } from '../../api/foreign-member.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION, LABELS, memberName, parseOrdinal } from '../../api/names.ts';
 import { asRecord, type Cluster } from './cluster.ts';
@@ -33,13 +34,8 @@ export type Slot = {
   readonly required: EtcdMember | undefined;
 };
 
-/** The existing slots, sorted by ordinal. */
-export const existingSlots = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
-  const observed = new Map<number, EtcdMember>();
-  for (const [key, { resource }] of Object.entries(request.observed?.resources ?? {})) {
-    const ordinal = ordinalOfKey(key);
-    if (ordinal !== undefined && resource !== undefined) observed.set(ordinal, resource as EtcdMember);
-  }
+/** The EtcdMembers that were selected by label and have the name of a slot, by ordinal. */
+const numberedMembers = (request: RunFunctionRequest, cluster: Cluster): Map<number, EtcdMember> => {
   const required = new Map<number, EtcdMember>();
   for (const { resource } of request.requiredResources?.[MEMBERS_REQUIRED] ?? []) {
     const name = asRecord(asRecord(resource).metadata).name;
@@ -48,6 +44,21 @@ export const existingSlots = (request: RunFunctionRequest, cluster: Cluster): Sl
     if (asRecord(asRecord(resource).spec).clusterName !== cluster.name) continue;
     if (ordinal !== undefined && ordinal < 1e9) required.set(ordinal, resource as EtcdMember);
   }
+  return required;
+};
+
+/** The ordinals whose names are taken by another operator's EtcdMembers, which own its Pods and volumes. */
+export const foreignOrdinals = (request: RunFunctionRequest, cluster: Cluster): number[] =>
+  [...numberedMembers(request, cluster)].flatMap(([ordinal, member]) => (isForeignMember(member) ? [ordinal] : []));
+
+/** The existing slots, sorted by ordinal. */
+export const existingSlots = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
+  const observed = new Map<number, EtcdMember>();
+  for (const [key, { resource }] of Object.entries(request.observed?.resources ?? {})) {
+    const ordinal = ordinalOfKey(key);
+    if (ordinal !== undefined && resource !== undefined) observed.set(ordinal, resource as EtcdMember);
+  }
+  const required = new Map([...numberedMembers(request, cluster)].filter(([, member]) => !isForeignMember(member)));
   const ordinals = [...new Set([...observed.keys(), ...required.keys()])].sort((a, b) => a - b);
   return ordinals.map((ordinal) => ({
     ordinal,
@@ -107,6 +118,7 @@ export const desiredOrdinals = (
   slots: readonly Slot[],
   cluster: Cluster,
   returning: readonly number[] = [],
+  foreign: readonly number[] = [],
 ): number[] => {
   const existing = slots.filter((slot) => !isLeftover(slot, cluster));
   const staying = existing.filter((slot) => !isRemoved(slot)).map(({ ordinal }) => ordinal);
@@ -119,7 +131,7 @@ export const desiredOrdinals = (
       removed.filter((slot) => !copies(slot).some(isDeleting))
     : removed.slice(0, Math.max(0, cluster.replicas - needed.length));
   const desired = [...needed, ...kept.map(({ ordinal }) => ordinal)];
-  const taken = new Set(desired);
+  const taken = new Set([...desired, ...foreign]);
   for (let ordinal = 0; desired.length < cluster.replicas; ordinal++) {
     if (!taken.has(ordinal)) desired.push(ordinal);
   }

@@ -25,6 +25,7 @@ import { handleRenderErrors, respond } from '../composing/response.ts';
 import {
   desiredOrdinals,
   existingSlots,
+  foreignOrdinals,
   isDeleting,
   MEMBERS_REQUIRED,
   memberKey,
@@ -56,7 +57,12 @@ export const composeMembers: Compose = handleRenderErrors((request) => {
   const effective = effectiveRendering(request, current);
   const slots = existingSlots(request, cluster);
   const members: Record<string, Resource> = {};
-  const ordinals = desiredOrdinals(slots, cluster, returningOrdinals(request, cluster));
+  const ordinals = desiredOrdinals(
+    slots,
+    cluster,
+    returningOrdinals(request, cluster),
+    foreignOrdinals(request, cluster),
+  );
   for (const ordinal of ordinals) {
     // Only recorded on the first member, because each write uses up Crossplane's circuit-breaker budget.
     const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, cluster);

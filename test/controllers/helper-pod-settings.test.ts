@@ -207,7 +207,7 @@ it("a Pod with a store's ServiceAccount has no annotation with which the user co
 it("inherits nothing from another cluster's member, or from one of another operator, which has no template", () => {
   const own = render({});
   const others = [
-    { ...own, spec: { clusterName: 'demo' } },
+    { metadata: { name: 'demo-0' }, spec: { clusterName: 'demo' } },
     { ...own, spec: { ...own.spec, clusterName: 'other' } },
   ] as EtcdMember[];
   assert.equal(helperSource('demo', others), undefined);

@@ -78,6 +78,28 @@ export const takeoverScenarios: readonly Scenario[] = [
     },
   },
   {
+    name: "skips the slot names that another operator's EtcdMembers have, and leaves those untouched",
+    skipCrashes: true,
+    run: async (harness) => {
+      const foreign = ['demo-0', 'demo-1', 'demo-2'].map((name) =>
+        harness.store.put(resources.etcdmembers, {
+          metadata: { name, namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER } },
+          spec: { clusterName: CLUSTER },
+        }),
+      );
+      await setUpExistingCluster(harness);
+      await confirmTakeover(harness);
+      await harness.settled();
+      for (const member of foreign) {
+        assert.deepEqual(harness.get(resources.etcdmembers, member.metadata.name), member);
+        harness.remove(resources.etcdmembers, member.metadata.name);
+      }
+      await harness.advance(120_000);
+      assert.deepEqual(harness.quorum?.status?.voters, ['demo-3', 'demo-4', 'demo-5']);
+    },
+    verify: assertCanary,
+  },
+  {
     name: 'drains clients from each cozystack/etcd-operator member before removing it, and sends them back if it stays',
     setup: async (harness) => {
       await setUpExistingCluster(harness);

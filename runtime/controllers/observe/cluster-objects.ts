@@ -1,4 +1,5 @@
 /** Reads a cluster's EtcdQuorum, EtcdMembers, EtcdRestores and PodDisruptionBudget from the caches. */
+import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
 import type {
@@ -79,6 +80,7 @@ export const observedMembers = (
 ): readonly ObservedMember[] =>
   caches.members
     .byIndex(clusterKey(cluster))
+    .filter((member) => !isForeignMember(member))
     .flatMap((member) => {
       const { name } = member.metadata;
       const ordinal = parseOrdinal(cluster.name, name);
