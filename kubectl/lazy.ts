@@ -12,6 +12,9 @@ export {
 } from '../runtime/core/snapshots/download-pod.ts';
 export { heldMessage, type Successors } from '../runtime/core/successors.ts';
 export { createArchive } from './cli/pack.ts';
+export { convertValues, looksLikeValues, normalizeHelmOutput } from './conversion/bitnami/values.ts';
+export { COREOS_VERSION } from './conversion/coreos/objects.ts';
+export { convert as convertObjects, OLD_VERSION } from './conversion/objects.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
 export { simulateResume } from './simulate/resume.ts';
 export { type ClusterInput, RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';

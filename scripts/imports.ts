@@ -72,6 +72,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'lazy.ts',
     'cli',
     'access',
+    'conversion',
     'files',
     'advice',
     'simulate',

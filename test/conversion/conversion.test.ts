@@ -1,5 +1,5 @@
 /**
- * Each YAML file here is a typical published `etcd.aenix.io/v1alpha1` manifest. The file of the same name in `expected`
+ * Each YAML file here is a typical manifest or set of chart values. The file of the same name in `expected`
  * holds the warnings and output of `kubectl etcd convert`. Regenerate them with `UPDATE_GOLDEN=1` and review the diff.
  * test/schema/conversion.test.ts validates them against a real API server.
  */
@@ -9,21 +9,30 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { convert } from '../../kubectl/commands/convert/command.ts';
-import { convert as convertDocuments } from '../../kubectl/commands/convert/model.ts';
 import { createFakeApi, runAs } from '../../kubectl/commands/user.fixture.ts';
+import { convert as convertDocuments } from '../../kubectl/conversion/objects.ts';
 
 const here = import.meta.dirname;
 const files = readdirSync(here).filter((name) => name.endsWith('.yaml'));
+const cases = [
+  ...files.map((file) => ({ file, takeover: false })),
+  ...['coreos-production.yaml', 'bitnami-production.yaml'].map((file) => ({ file, takeover: true })),
+];
 
 const converted = (filename: string, options: object = {}, output: 'text' | 'json' = 'text') =>
   runAs(createFakeApi(), convert, { options: { filename: join(here, filename), ...options } }, { output });
 
 describe('kubectl etcd convert', () => {
-  for (const file of files) {
-    test(`converts ${file} and warns about what is lost`, async () => {
-      const { output } = await converted(file);
-      const text = output.replace(/^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|Skipped)\b.*$/gm, '# $&');
-      const path = join(here, 'expected', file);
+  for (const { file, takeover } of cases) {
+    test(`converts ${file}${takeover ? ' for a takeover' : ''} and warns about what is lost`, async () => {
+      const { code, output } = await converted(file, { takeover });
+      assert.equal(code, 0, output);
+      assert.doesNotMatch(output, /hunter2/, 'prints a password');
+      const text = output.replace(
+        /^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|EtcdRestore|Values|Skipped)\b.*$/gm,
+        '# $&',
+      );
+      const path = join(here, 'expected', takeover ? `takeover-${file}` : file);
       if (process.env.UPDATE_GOLDEN === '1') await writeFile(path, text);
       assert.equal(text, await readFile(path, 'utf8'));
     });

@@ -1,0 +1,92 @@
+/** Collects the etcd flags that chart values set. */
+import { parseFlag } from '../../../api/etcd-options.ts';
+import { isBoolean, isList, isNumber, isQuantity, isRecord, isString } from '../../util/fields.ts';
+import { type Flag, readEnvironment } from '../flags.ts';
+import { isBlank, type Reader } from '../reader.ts';
+
+/** Returns undefined for invalid YAML. */
+export type ParseYaml = (text: string) => unknown;
+
+const UNREAD =
+  'was dropped, because convert cannot read its contents. Move any TLS, authentication and other etcd settings in it to spec.tls, spec.auth and spec.options';
+
+/** Values that name a ConfigMap or Secret with etcd settings, in any chart version. */
+const REFERENCES = [
+  'existingConfigmap',
+  'extraEnvVarsCM',
+  'extraEnvVarsSecret',
+  'configFileConfigMap',
+  'envVarsConfigMap',
+  'useConfigmap',
+];
+
+const NAMED = {
+  autoCompactionMode: 'auto-compaction-mode',
+  autoCompactionRetention: 'auto-compaction-retention',
+  logLevel: 'log-level',
+};
+
+const readArguments = ({ takeUnchecked, warn }: Reader): Flag[] => {
+  const [command = [], args = []] = ['command', 'args'].map((path) => takeUnchecked(path, isList));
+  const words = [...command, ...args].map(String);
+  if (words.length > 0 && !/^(\S*\/)?etcd$|^--/.test(words[0] ?? '')) {
+    warn(command.length > 0 ? 'command' : 'args', UNREAD);
+    return [];
+  }
+  return words.flatMap((word, index) => {
+    const [, name, value] = /^--?([a-z][-a-z0-9]*)(?:[= ](.*))?$/s.exec(word) ?? [];
+    if (name === undefined) return [];
+    const next = words[index + 1];
+    const text = value ?? (next === undefined || next.startsWith('-') ? 'true' : next);
+    return [{ name, text, path: `${index < command.length ? 'command' : 'args'}[--${name}]` }];
+  });
+};
+
+const readFile = ({ peek, ignore, warn }: Reader, parseYaml: ParseYaml): Flag[] => {
+  const at = 'configuration';
+  const content = peek(at);
+  ignore(at);
+  if (isBlank(content) || peek('existingConfigmap')) return [];
+  const settings = isString(content) ? parseYaml(content) : content;
+  if (!isRecord(settings)) {
+    warn(at, UNREAD);
+    return [];
+  }
+  warn(
+    at,
+    'made etcd ignore its flags and environment variables. Both are now merged, so check spec.options and spec.tls',
+  );
+  return Object.entries(settings)
+    .filter(([, value]) => !isBlank(value))
+    .map(([name, value]) => {
+      // The file holds durations in nanoseconds.
+      const isDuration = isNumber(value) && parseFlag(name, '')?.option.encode !== undefined;
+      return { name, text: isDuration ? formatNanoseconds(value) : String(value), path: `${at}[${name}]` };
+    });
+};
+
+const formatNanoseconds = (value: number): string => {
+  const [unit, size] = Object.entries({ h: 3_600e9, m: 60e9, s: 1e9 }).find(([, one]) => value % one === 0) ?? [
+    'ms',
+    1e6,
+  ];
+  return `${value / size}${unit}`;
+};
+
+/** In ascending order of precedence. */
+export const readFlags = (old: Reader, parseYaml: ParseYaml): Flag[] => {
+  for (const path of REFERENCES) if (old.peek(path)) old.warn(path, UNREAD);
+  old.ignore(...REFERENCES);
+  const named = Object.entries(NAMED).flatMap(([path, name]) => {
+    const value = old.take(path, isNumber(old.peek(path)) ? isQuantity : isString);
+    return value === undefined ? [] : [{ name, text: String(value), path }];
+  });
+  const debug = old.take('image.debug', isBoolean) ? [{ name: 'log-level', text: 'debug', path: 'image.debug' }] : [];
+  return [
+    ...named,
+    ...debug,
+    ...readEnvironment(old, 'extraEnvVars'),
+    ...readArguments(old),
+    ...readFile(old, parseYaml),
+  ];
+};

@@ -1,0 +1,173 @@
+/** Converts the values of Bitnami's etcd chart to an EtcdCluster. */
+import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { isBoolean, isRecord, isString, withoutNulls } from '../../util/fields.ts';
+import { buildOptions } from '../flags.ts';
+import { type Conversion, type InputError, limitReplicas, type Manifest } from '../manifest.ts';
+import { checkNewName, convertVersion, type OldCluster, SECURITY_CONTEXT_NOTE } from '../members.ts';
+import { createReader, isBlank, type Json, type Notes, type Reader, valueAt } from '../reader.ts';
+import { type ParseYaml, readFlags } from './configuration.ts';
+import { convertBackup, convertBootstrap, convertDefragmentation, convertStorage } from './data.ts';
+import { withoutDefaults } from './defaults.ts';
+import { convertPodResources, convertPodSettings } from './pods.ts';
+import { convertNetworkPolicy, convertSecurity } from './security.ts';
+
+type Settings = {
+  readonly release: string | undefined;
+  readonly suffix: string;
+  readonly takesOver: boolean;
+  readonly parseYaml: ParseYaml;
+};
+
+const NOTES: Notes = [
+  [
+    /^(image\.(registry|repository)|global\.imageRegistry)$/,
+    'members run the upstream etcd image. To pull it from a mirror, set spec.image.repository',
+  ],
+  [/^image\.digest$/, 'members run the upstream etcd image, selected by tag'],
+  [/^(podS|containerS|s)ecurityContext$/, SECURITY_CONTEXT_NOTE],
+  [/Probe$/, 'the operator sets the probes'],
+  [/^(sidecars|initContainers)$/, 'you cannot add containers to a member'],
+  [
+    /^service$/,
+    `clients use the operator's Service on port ${PORTS.client}. For a LoadBalancer or NodePort, set spec.externalService`,
+  ],
+  [/^metrics$/, `members always serve metrics on port ${PORTS.metrics}, so scrape them there`],
+  [/^pdb$/, 'the operator always keeps a majority of the members running during drains'],
+  [/^persistence\.(labels|annotations)$/, 'use spec.additionalMetadata to set labels and annotations on all objects'],
+  [/^networkPolicy\..*Egress$/, "the members' outgoing connections are unrestricted unless you add a NetworkPolicy"],
+  [/^(fips|global\.defaultFips)$/, 'members do not run in FIPS mode'],
+  [/^auth\.(client|peer)\b/, 'connections use plaintext unless the new spec.tls covers them'],
+];
+
+/** `helm get values` starts with a heading, and prints `null` for a release that overrides nothing. Keeps line numbers. */
+export const normalizeHelmOutput = (text: string): string =>
+  text.replace(/^(USER-SUPPLIED|COMPUTED) VALUES:/, '').replace(/^(\s*)null\s*$/, '$1{}');
+
+/** The chart itself had a key `etcd`, with this one value, before version 6. */
+const findSubchart = ({ etcd }: Json): Json | undefined =>
+  isRecord(etcd) && Object.keys(etcd).some((key) => key !== 'initialClusterState') ? etcd : undefined;
+
+const TYPICAL_KEYS = [
+  'replicaCount',
+  'statefulset.replicaCount',
+  'auth.rbac',
+  'auth.client',
+  'auth.peer',
+  'auth.token',
+  'image.tag',
+  'persistence',
+  'resourcesPreset',
+  'autoCompactionRetention',
+  'extraEnvVars',
+  'disasterRecovery',
+  'startFromSnapshot',
+];
+
+/** Values have no marker, so this is a guess. */
+export const looksLikeValues = (document: Json): boolean => {
+  const values = findSubchart(document) ?? document;
+  const repository = String(valueAt(values, 'image.repository') ?? 'etcd');
+  return repository.includes('etcd') && TYPICAL_KEYS.some((path) => valueAt(values, path) !== undefined);
+};
+
+const GLOBALS = ['imageRegistry', 'imagePullSecrets', 'storageClass', 'defaultStorageClass', 'defaultFips'];
+
+/** The parent's global values override those of the subchart. Most of them are meant for other charts. */
+const inheritGlobals = (parent: Json, subchart: Json): Json => {
+  const entries = GLOBALS.map((key) => [key, valueAt(parent, `global.${key}`) ?? valueAt(subchart, `global.${key}`)]);
+  return { ...subchart, global: Object.fromEntries(entries) };
+};
+
+const truncateName = (name: string): string => name.slice(0, 63).replace(/-$/, '');
+
+/** The name of the chart's StatefulSet and client Service. */
+const readFullName = ({ take, warn, reject }: Reader, chart: string, { release, takesOver }: Settings): string => {
+  const override = take('fullnameOverride', isString);
+  if (override !== undefined) return truncateName(override);
+  if (release !== undefined) return truncateName(release.includes(chart) ? release : `${release}-${chart}`);
+  if (takesOver) reject(['fullnameOverride'], 'is not set, so a takeover needs --release NAME to find the StatefulSet');
+  warn(
+    'fullnameOverride',
+    `is not set, so the release is assumed to be named ${chart}. If it is not, pass --release NAME`,
+  );
+  return chart;
+};
+
+const convertReplicas = ({ takeCount, warn }: Reader): number => {
+  const [current, former] = [takeCount('replicaCount'), takeCount('statefulset.replicaCount')];
+  if (current !== undefined && former !== undefined && current !== former)
+    warn('statefulset.replicaCount', 'was dropped in favour of replicaCount, which replaced it in chart version 6');
+  return limitReplicas(current ?? former ?? 1, 'replicaCount', warn);
+};
+
+const buildTakeover = ({ peek, warn, reject, from }: OldCluster, peerAutoTLS: boolean): Json => {
+  if (isBlank(peek('command')))
+    warn(
+      'command',
+      "is not set, so the chart's script re-adds members that the takeover removes. Set it to [etcd] in the release first",
+    );
+  if (Number(peek('containerPorts.client') ?? PORTS.client) !== PORTS.client)
+    reject(['containerPorts', 'client'], `must be ${PORTS.client} for a takeover`);
+  return { service: truncateName(`${from}-headless`), statefulSet: from, ...(peerAutoTLS && { peerAutoTLS }) };
+};
+
+const convertRelease = (reader: Reader, settings: Settings): Manifest => {
+  const { release, suffix, takesOver, parseYaml } = settings;
+  const chart = reader.take('nameOverride', isString) ?? 'etcd';
+  const from = readFullName(reader, chart, settings);
+  const to = withNameSuffix(from, suffix, MAX_CLUSTER_NAME_LENGTH);
+  const namespace = reader.take('namespaceOverride', isString);
+  const old: OldCluster = { ...reader, from, to, namespace: namespace ?? 'NAMESPACE', takesOver };
+  checkNewName(old, old.peek('fullnameOverride') ? 'fullnameOverride' : '--release');
+  old.ignore('image.tag');
+  const version = convertVersion(old, 'image.tag', String(old.peek('image.tag')));
+  const { tls, auth, flags, peerAutoTLS } = convertSecurity(old);
+  const storage = convertStorage(old);
+  const context = { version, size: storage.size, hasClientTls: tls?.client !== undefined };
+  const labels = {
+    'app.kubernetes.io/name': chart,
+    'app.kubernetes.io/instance': release ?? from,
+    'app.kubernetes.io/component': 'etcd',
+  };
+  const spec = omitUndefined({
+    replicas: convertReplicas(old),
+    version,
+    storage,
+    resources: convertPodResources(old),
+    options: buildOptions([...flags, ...readFlags(old, parseYaml)], context, old.warn),
+    ...convertPodSettings(old, labels),
+    tls,
+    auth,
+    networkPolicy: convertNetworkPolicy(old),
+    backup: convertBackup(old),
+    defragmentation: convertDefragmentation(old),
+    bootstrap: convertBootstrap(old),
+    takeover: takesOver ? buildTakeover(old, peerAutoTLS) : undefined,
+  });
+  old.warnRest(NOTES);
+  return { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: omitUndefined({ name: to, namespace }), spec };
+};
+
+export const convertValues = (input: Json, settings: Settings): Conversion => {
+  const document = withoutNulls(input);
+  const subchart = findSubchart(document);
+  const locate = (path: InputError['path']): InputError['path'] =>
+    subchart === undefined || /^(global\b|--)/.test(String(path[0])) ? path : ['etcd', ...path];
+  const describe = (path: InputError['path'], why: string): string => `Values: ${locate(path).join('.')} ${why}.`;
+  const warnings = new Set<string>();
+  const errors: InputError[] = [];
+  const reader = createReader(withoutDefaults(subchart === undefined ? document : inheritGlobals(document, subchart)), {
+    warn: (path, why) => void warnings.add(describe([path], why)),
+    reject: (path, why) => void errors.push({ object: 0, path: locate(path), message: describe(path, why) }),
+    hasTemplates: true,
+  });
+  if (reader.take('enabled', isBoolean) === false) reader.reject(['enabled'], 'is false, so this release runs no etcd');
+  // Hardly anyone overrides this value, so it marks a complete set.
+  if (subchart !== undefined && subchart.clusterDomain === undefined)
+    warnings.add(
+      'Values: etcd may lack defaults that the parent chart sets. To include them, convert the output of helm get values --all.',
+    );
+  const manifest = convertRelease(reader, settings);
+  return { manifests: [manifest], warnings: [...warnings], errors };
+};

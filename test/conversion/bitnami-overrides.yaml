@@ -1,0 +1,5 @@
+USER-SUPPLIED VALUES:
+auth:
+  rbac:
+    rootPassword: hunter2
+replicaCount: 3

@@ -1,0 +1,35 @@
+# Values: fullnameOverride is not set, so the release is assumed to be named etcd. If it is not, pass --release NAME.
+# Values: image.tag names no exact etcd version, so 3.6.16 was assumed. Set spec.version to the version that is running.
+# Values: auth.rbac needs a Secret etcd-new-root with the key password. Copy it from the key etcd-root-password of Secret etcd.
+# Values: auth.client.secureTransport is off, but authentication (auth.rbac) now requires TLS, so clients must switch to https. Create a Secret etcd-new-server with tls.crt, tls.key and ca.crt, issued for *.etcd-new.NAMESPACE.svc, etcd-new-client.NAMESPACE.svc and any other name that clients use.
+# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts.
+# Values: resourcesPreset defaults to micro, which limits members to 384Mi of memory. Older chart versions set no limit, so check spec.resources.
+apiVersion: etcd-operator.cozystack.io/v1alpha2
+kind: EtcdCluster
+metadata:
+  name: etcd-new
+spec:
+  replicas: 3
+  version: 3.6.16
+  storage:
+    size: 8Gi
+    retention: Retain
+  resources:
+    requests:
+      cpu: 250m
+      memory: 256Mi
+      ephemeral-storage: 50Mi
+    limits:
+      cpu: 375m
+      memory: 384Mi
+      ephemeral-storage: 2Gi
+  options:
+    authTokenTTLSeconds: 600
+  tls:
+    client:
+      serverSecretRef:
+        name: etcd-new-server
+  auth:
+    enabled: true
+    rootCredentialsSecretRef:
+      name: etcd-new-root
