@@ -44,11 +44,14 @@ spec:
                 metadata.name must start with a letter and contain only lowercase letters, digits and '-', because
                 Services are named after it; use at most 55 characters
             # Transition rules are at the root because only root rules can read the status. Until the status has a cluster
-            # ID there is no data to lose, so every field can still be corrected.
+            # ID there is no data to lose, so every field can still be corrected. A takeover with peerAutoTLS adds
+            # spec.tls.peer only for the new members, so it can be removed again while there are none.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(oldSelf.spec.tls) || has(self.spec.tls) ||
-                (!has(oldSelf.spec.tls.client) && !has(oldSelf.spec.tls.peer))
+                (!has(oldSelf.spec.tls.client) && (!has(oldSelf.spec.tls.peer) ||
+                has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
+                (!has(self.status.voters) || self.status.voters == 0)))
               fieldPath: .spec.tls
               message: >-
                 spec.tls cannot be removed after bootstrap, because clients and members that require TLS could no longer
@@ -62,7 +65,9 @@ spec:
                 connect and others would use plaintext; revert the change, or restore a snapshot into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
-                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer)
+                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer) ||
+                has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
+                (!has(self.status.voters) || self.status.voters == 0)
               fieldPath: .spec.tls.peer
               message: >-
                 spec.tls.peer cannot be removed after bootstrap, because members would replicate in plaintext and accept

@@ -33,9 +33,15 @@ test(
     await edit(ns, 'prod', { clusterID: await discoveredClusterID(ns, 'prod') });
     await ready(ns, 'prod', TAKEOVER_WAIT);
     const snapshots = await ns.list(allKinds.etcdsnapshots);
-    assert.equal(snapshots.find(({ metadata }) => metadata.name.startsWith('prod-takeover-'))?.status?.phase, 'Complete');
+    assert.equal(
+      snapshots.find(({ metadata }) => metadata.name.startsWith('prod-takeover-'))?.status?.phase,
+      'Complete',
+    );
 
-    for (const [kind, more] of [['EtcdSnapshot', { destination }], ['EtcdDefrag', { rule: { all: true } }]] as const) {
+    for (const [kind, more] of [
+      ['EtcdSnapshot', { destination }],
+      ['EtcdDefrag', { rule: { all: true } }],
+    ] as const) {
       const request = { clusterRef: { name: 'prod' }, ...more };
       await ns.apply({ apiVersion: API_VERSION, kind, metadata: { name: 'now' }, spec: request } as KubeObject);
       await ns.kubectl(['wait', `${kind}/now`, '--for=condition=Ready', '--timeout=180s'], { timeoutMs: 190_000 });

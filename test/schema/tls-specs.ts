@@ -389,6 +389,11 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
 
 export const tlsChanges: [string, Spec, Spec][] = [
   ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
+  [
+    'the removal of peer TLS that only a cancelled takeover needed',
+    { ...peerWith({}), takeover: { peerAutoTLS: true } },
+    {},
+  ],
   ['the removal of an empty tls', { tls: {} }, {}],
   ['a switch from user-provided Secrets to cert-manager', { tls: { client: own } }, { tls: { client: issued } }],
   ['a switch from cert-manager to user-provided Secrets', { tls: { client: issued } }, { tls: { client: own } }],

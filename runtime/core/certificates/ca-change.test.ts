@@ -276,3 +276,14 @@ test("the Secrets of EtcdUsers are checked again before the clients' time has pa
   assert.equal(currentCaRotation(s)?.recheckMs, 120_000);
   assert.equal(currentCaRotation({ ...s, observed: { ...s.observed, userSecrets } })?.recheckMs, 5_000);
 });
+
+test('a certificate from a new CA is held back while adopted members remain, but a renewal is not', () => {
+  const withAdopted = (offered: ObservedSecret): ClusterState => {
+    const s = clusterState(certificate('client', offered, secret('first', 'old', ['old', 'new'])));
+    const takingOver = { statefulSet: { name: 'mydb', replicas: 1 }, oldMembers: [{ id: 'a1', name: 'mydb-0' }] };
+    assert.equal(certificateToUse(s)?.do, 'UseCertificate');
+    return { ...s, quorum: { ...s.quorum, status: { takingOver } } } as ClusterState;
+  };
+  assert.equal(certificateToUse(withAdopted(secret('second', 'new', ['new']))), undefined);
+  assert.equal(certificateToUse(withAdopted(secret('second', 'old', ['old'])))?.do, 'UseCertificate');
+});

@@ -83,6 +83,21 @@ test(
     ];
     for (const [what, args, pattern, input] of attempts)
       assert.match(await expectRejection(tenant.kubectl(args, input)), pattern, what);
+    await ns.kubectl(['create', 'role', 'delete-pods', '--verb=delete', '--resource=pods']);
+    await ns.kubectl([
+      'create',
+      'rolebinding',
+      'delete-pods',
+      '--role=delete-pods',
+      `--serviceaccount=${ns.namespace}:tenant`,
+    ]);
+    const adoption = etcdCluster('theirs', { takeover: { service: 'theirs', statefulSet: 'theirs' } });
+    await eventually('deleting Pods is not enough to hand over a StatefulSet', async () =>
+      assert.match(
+        await expectRejection(tenant.kubectl(['apply', '-f', '-'], JSON.stringify(adoption))),
+        /scales down a StatefulSet/,
+      ),
+    );
     await tenant.kubectl(['annotate', 'etcdmember', 'demo-0', 'note=mine']);
     assert.equal((await ready(ns, 'demo')).status?.members, '1/1');
 
