@@ -266,7 +266,7 @@ export const REASONS = {
     'A newer operator version started an operation that this version does not support. Reinstall the newer version, or report this.',
   MemberListUnknownMember: 'etcd lists a member that has no EtcdMember. Find out who added it.',
   ReplacementHeld:
-    'Replacing this member now would lose quorum or data. The operator replaces it once the others are healthy or, if it is the only member, once you increase replicas.',
+    'A member keeps running because it cannot be replaced or moved safely: another member is unhealthy, there is no room for one more member, the data would not fit, or rebalancing has used up its attempts. Fix the cause in the message.',
   RepairDelayed:
     'The last repair did not help, so the operator is backing off before the next one. Meanwhile, fix the cause in the message.',
   RepairExhausted:

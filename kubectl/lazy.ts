@@ -10,7 +10,7 @@ export {
   historyPod,
   SEND_EXEC,
 } from '../runtime/core/snapshots/download-pod.ts';
-export { heldMessage, type Successors } from '../runtime/core/successors.ts';
+export { heldMessage, proceedsWithoutStandIn, type Successors } from '../runtime/core/successors.ts';
 export { createArchive } from './cli/pack.ts';
 export { convertValues, looksLikeValues, normalizeHelmOutput } from './conversion/bitnami/values.ts';
 export { COREOS_VERSION } from './conversion/coreos/objects.ts';

@@ -61,8 +61,9 @@ const defaultsSchema = (clusterSpec: Schema): Schema => {
     return rest;
   });
   const { storage } = fields;
-  // The API server defaults the medium of every EtcdCluster, so a policy default would have no effect.
-  if (storage?.properties !== undefined) storage.properties = without(storage.properties, ['medium']);
+  // The API server defaults the medium of every EtcdCluster, so a policy default would have no effect. Its
+  // validation of storage changes only sees a replaceVolumes in the EtcdCluster itself.
+  if (storage?.properties !== undefined) storage.properties = without(storage.properties, ['medium', 'replaceVolumes']);
   return { properties: fields };
 };
 

@@ -105,6 +105,7 @@ spec:
                 create an EtcdRestore or restore into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
+                (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 !has(oldSelf.spec.storage.size) ||
                 quantity(has(self.spec.storage.size) ? string(self.spec.storage.size) : '1Gi')
                 .compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 ||
@@ -115,7 +116,7 @@ spec:
               message: >-
                 spec.storage.size cannot be decreased after bootstrap, because Kubernetes cannot shrink volumes; use the
                 previous value or a larger one. While an expansion is incomplete, it can be lowered to
-                status.smallestVolumeSize
+                status.smallestVolumeSize. To move the members to smaller volumes, set spec.storage.replaceVolumes
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 self.spec.storage.medium == oldSelf.spec.storage.medium
@@ -125,19 +126,21 @@ spec:
                 other medium
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
+                (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
               fieldPath: .spec.storage.storageClassName
               message: >-
                 spec.storage.storageClassName cannot be added or removed after bootstrap, because a volume's class is
-                immutable; revert the change
+                immutable; revert the change, or set spec.storage.replaceVolumes to move the members to new volumes
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
+                (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 !has(self.spec.storage.storageClassName) || !has(oldSelf.spec.storage.storageClassName) ||
                 self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName
               fieldPath: .spec.storage.storageClassName
               message: >-
                 spec.storage.storageClassName is immutable after bootstrap, because a volume's class cannot change;
-                restore a snapshot into a new EtcdCluster with the other class
+                set spec.storage.replaceVolumes to move the members to new volumes
           properties:
             metadata:
               type: object
@@ -650,7 +653,8 @@ spec:
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
                       description: >-
                         Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased,
-                        except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
+                        except with replaceVolumes or to revert an incomplete expansion (see
+                        status.smallestVolumeSize). Defaults to 1Gi.
                       x-kubernetes-validations:
                         - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('0')) > 0
                           message: >-
@@ -670,7 +674,13 @@ spec:
                       description: >-
                         StorageClass of the volumes. If unset, the default class is used. An empty string means no
                         class, so you must provision the volumes in advance. Cannot be added, changed or removed after
-                        bootstrap.
+                        bootstrap, except with replaceVolumes.
+                    replaceVolumes:
+                      type: boolean
+                      description: >-
+                        Allows another storageClassName or a smaller size after bootstrap. The operator then replaces
+                        the members one at a time and deletes their old volumes, which needs room for one more member.
+                        Has no effect with medium Memory.
                     retention:
                       type: string
                       enum: [Delete, Retain]
@@ -2720,6 +2730,11 @@ spec:
                           message: >-
                             spec.image.repository must be an image repository without a tag or digest, such as
                             registry.example.org/mirror/etcd; the tag comes from spec.version
+                rebalance:
+                  type: boolean
+                  description: >-
+                    Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The
+                    member gets a new volume, and the move needs room for one more member. Defaults to false.
                 suspend:
                   type: boolean
                   description: >-

@@ -703,7 +703,7 @@ export interface EtcdClusterRecovery {
  */
 export interface EtcdClusterStorage {
   /**
-   * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
+   * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except with replaceVolumes or to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
    */
   size?: number | string;
   /**
@@ -711,9 +711,13 @@ export interface EtcdClusterStorage {
    */
   medium?: EtcdClusterStorageMedium;
   /**
-   * StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap.
+   * StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes.
    */
   storageClassName?: string;
+  /**
+   * Allows another storageClassName or a smaller size after bootstrap. The operator then replaces the members one at a time and deletes their old volumes, which needs room for one more member. Has no effect with medium Memory.
+   */
+  replaceVolumes?: boolean;
   /**
    * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
    */
@@ -1653,6 +1657,10 @@ export interface EtcdClusterSpec {
    * The etcd container image.
    */
   image?: EtcdClusterImage;
+  /**
+   * Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.
+   */
+  rebalance?: boolean;
   /**
    * Suspends all of the operator's actions on this cluster's members, including repairs, for manual maintenance. The members keep running and the status stays up to date. To stop the members instead, set replicas to 0.
    */

@@ -74,6 +74,10 @@ export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot' | 'Archive';
 export type EtcdQuorumCaChangePhase = 'TrustingBoth' | 'Announcing' | 'Delivering' | 'DroppingOld';
 export type EtcdQuorumCaChangeCertificate = 'server' | 'client' | 'peer' | 'consumer' | 'gateway';
 /**
+ * What requires the replacement.
+ */
+export type EtcdQuorumSurgePurpose = 'Deletion' | 'Rollout' | 'Volume' | 'Rebalance';
+/**
  * True, False or Unknown.
  */
 export type EtcdQuorumConditionStatus = 'True' | 'False' | 'Unknown';
@@ -696,6 +700,14 @@ export interface EtcdQuorumSpec {
    * Empty for volumes, Memory for tmpfs.
    */
   medium: EtcdQuorumMedium;
+  /**
+   * Whether members are replaced if their volume has another class or is larger than requested.
+   */
+  replaceVolumes?: boolean;
+  /**
+   * Whether members are moved off a node or zone whose loss would cost the quorum.
+   */
+  rebalance?: boolean;
   /**
    * Whether the controller only reports the status and changes nothing.
    */
@@ -1469,6 +1481,68 @@ export interface EtcdQuorumOperation {
    */
   cause?: string;
 }
+/**
+ * Present while serving members are replaced. Unless noRoom is set, the cluster gets one member more than replicas, the stand-in.
+ */
+export interface EtcdQuorumSurge {
+  /**
+   * What requires the replacement.
+   */
+  purpose: EtcdQuorumSurgePurpose;
+  /**
+   * Name of the EtcdMember that is being replaced.
+   */
+  member: string;
+  /**
+   * Token of the incarnation that is being replaced.
+   */
+  incarnation?: string;
+  /**
+   * Why it is replaced.
+   */
+  why: string;
+  /**
+   * Name of the stand-in's EtcdMember.
+   */
+  standIn?: string;
+  /**
+   * ID of the cluster. A recovery or restore ends the surge.
+   */
+  clusterID: string;
+  /**
+   * When this replacement began or noRoom was set.
+   */
+  since: string;
+  /**
+   * Fingerprint of the settings that decide whether a new member finds room.
+   */
+  settings: string;
+  /**
+   * Nodes that the stand-in and the successor avoid.
+   */
+  avoidNodes?: string[];
+  /**
+   * Zones that the stand-in and the successor avoid.
+   */
+  avoidZones?: string[];
+  /**
+   * Why no extra member could start.
+   */
+  noRoom?: string;
+}
+/**
+ * Attempts to rebalance, which stop once there are as many as replicas.
+ */
+export interface EtcdQuorumRebalancing {
+  /**
+   * Number of attempts.
+   */
+  attempts: number;
+  /**
+   * When the last attempt began.
+   */
+  lastTime: string;
+}
 export interface EtcdQuorumPastChange {
   /**
    * ID of the operation.
@@ -1756,6 +1830,14 @@ export interface EtcdQuorumStatus {
    * The operation in progress, recorded before the first call that changes etcd's membership.
    */
   operation?: EtcdQuorumOperation;
+  /**
+   * Present while serving members are replaced. Unless noRoom is set, the cluster gets one member more than replicas, the stand-in.
+   */
+  surge?: EtcdQuorumSurge;
+  /**
+   * Attempts to rebalance, which stop once there are as many as replicas.
+   */
+  rebalancing?: EtcdQuorumRebalancing;
   /**
    * Recently finished operations, newest last. Each is added in the update that finishes it and, unlike Events, does not expire after an hour.
    */

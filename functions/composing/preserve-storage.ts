@@ -3,10 +3,12 @@
  * status has a cluster ID, but the cluster may have been bootstrapped just before that, and a policy can also change
  * the settings.
  */
+
+import { databaseLimitOfVolume, ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
 import { DATA_VOLUME } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
-import { compare } from '../../api/quantity.ts';
+import { compare, quantityToNumber } from '../../api/quantity.ts';
 import { asRecord, type Cluster, clusterAsWritten, DEFAULT_VOLUME_SIZE } from './cluster.ts';
 import { hasBootstrapped, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './protocol.ts';
@@ -30,6 +32,9 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
       (!isCompatible(field, desired, lowest) || (field === 'size' && isOtherMedium && !isEqualSize(desired, existing))),
   );
   if (changed.length === 0) return undefined;
+  const mayReplace = desired.replaceVolumes === true && !isOtherMedium && desired.medium !== 'Memory';
+  const excess = mayReplace && changed.includes('size') ? quotaExcess(request, cluster) : undefined;
+  if (mayReplace && excess === undefined) return undefined;
   const { medium, storageClassName, size, ...rest } = desired;
   const kept = Object.fromEntries(changed.map((field) => [field, existing[field]]));
   const written = clusterAsWritten(request).spec.storage ?? {};
@@ -37,8 +42,23 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
   const refused = changed.filter((field) => written[field] !== undefined && written[field] === desired[field]);
   return {
     storage: { ...rest, ...omitUndefined({ medium, storageClassName, size, ...kept }) },
-    refusal: bootstrapped === 'yes' && refused.length > 0 ? rejectionMessage(refused, desired, existing) : undefined,
+    refusal:
+      excess ??
+      (bootstrapped === 'yes' && refused.length > 0 ? rejectionMessage(refused, desired, existing) : undefined),
   };
+};
+
+/** Why etcd's quota does not fit on smaller volumes. A derived quota is never lowered, so the user has to set one. */
+const quotaExcess = (request: RunFunctionRequest, cluster: Cluster): string | undefined => {
+  const { storage, options } = cluster.spec;
+  const size = storage?.size ?? DEFAULT_VOLUME_SIZE;
+  const derived = activeMembers(request, cluster).find(({ spec }) => spec?.derivedQuota === true)?.spec.options;
+  const quota = (options?.quotaBackendBytes ?? derived?.quotaBackendBytes) || ETCD_DEFAULT_QUOTA;
+  const limit = databaseLimitOfVolume(quantityToNumber(size) ?? 0);
+  return quota <= limit
+    ? undefined
+    : `etcd's quota of ${quota} bytes does not fit on volumes of ${size}, so the members keep their volumes. Set ` +
+        `spec.options.quotaBackendBytes to ${limit} or less, or raise spec.storage.size`;
 };
 
 type Storage = Partial<Record<'medium' | 'storageClassName' | 'size', string | number | undefined>>;

@@ -1,5 +1,6 @@
 import { isForeignMember } from '../../api/foreign-member.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, LABELS, memberName, parseOrdinal } from '../../api/names.ts';
 import { asRecord, type Cluster } from './cluster.ts';
 import type { ResourceSelector, RunFunctionRequest } from './protocol.ts';
@@ -139,3 +140,21 @@ export const desiredOrdinals = (
 };
 
 export const slotName = (cluster: Cluster, ordinal: number): string => memberName(cluster.name, ordinal);
+
+/**
+ * {@link desiredOrdinals} with the extra slot that the controller requests while it replaces serving members. A deleted
+ * EtcdMember then comes back under its name, even if a lower ordinal is free.
+ */
+export const ordinalsWithStandIn = (
+  slots: readonly Slot[],
+  cluster: Cluster,
+  returning: readonly number[],
+  status: EtcdQuorumStatus | undefined,
+  foreign: readonly number[] = [],
+): number[] => {
+  const { member, noRoom } = asRecord(status?.surge);
+  const replaced = typeof member === 'string' ? parseOrdinal(cluster.name, member) : undefined;
+  return replaced === undefined || noRoom !== undefined || cluster.replicas === 0
+    ? desiredOrdinals(slots, cluster, returning, foreign)
+    : desiredOrdinals(slots, { ...cluster, replicas: cluster.replicas + 1 }, [...returning, replaced], foreign);
+};

@@ -23,13 +23,13 @@ import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
 import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import {
-  desiredOrdinals,
   existingSlots,
   foreignOrdinals,
   isDeleting,
   MEMBERS_REQUIRED,
   memberKey,
   membersRequirement,
+  ordinalsWithStandIn,
   type Slot,
   slotName,
 } from '../composing/slots.ts';
@@ -57,10 +57,11 @@ export const composeMembers: Compose = handleRenderErrors((request) => {
   const effective = effectiveRendering(request, current);
   const slots = existingSlots(request, cluster);
   const members: Record<string, Resource> = {};
-  const ordinals = desiredOrdinals(
+  const ordinals = ordinalsWithStandIn(
     slots,
     cluster,
     returningOrdinals(request, cluster),
+    observedQuorum(request)?.status,
     foreignOrdinals(request, cluster),
   );
   for (const ordinal of ordinals) {
@@ -125,6 +126,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         medium: isMemory(cluster) ? 'Memory' : '',
         ...omitUndefined({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
         ...omitUndefined({ suspend: cluster.spec.suspend }),
+        ...omitUndefined({ rebalance: cluster.spec.rebalance, replaceVolumes: cluster.spec.storage?.replaceVolumes }),
         ...tlsAndAuth(request, cluster),
         ...omitUndefined({ externalNames: cluster.spec.externalService?.names }),
         ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),

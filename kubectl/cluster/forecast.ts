@@ -17,7 +17,7 @@ export type SimulatedStep = {
     | 'RestartMember'
     | 'AddMember'
     | 'RemoveMember'
-    /** The member stores its data in memory, so it is replaced instead of restarted. */
+    /** The member stores its data in memory, or moves to another volume or node. */
     | 'ReplaceMember'
     | 'StopMember'
     | 'StartMember'
@@ -29,6 +29,8 @@ export type SimulatedStep = {
     | 'DisableAuth';
   /** Absent if the step applies to the whole cluster. */
   readonly member?: string;
+  /** The member is only there while others are replaced. */
+  readonly standIn?: true;
   /** Whether the member is the leader when this step runs. */
   readonly leads?: true;
   /**

@@ -1,5 +1,6 @@
 /** Computes the state of a cluster after a step has succeeded. A membership change is applied as a single step. */
 import { incarnationName } from '../../api/names.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
@@ -115,6 +116,11 @@ export const applyMembershipChange = (
       ? removeMember(observed, target, kind === 'RemoveMember' ? 'removed' : 'emptied')
       : undefined;
 
+const withRecords = (observed: Observed, records: BeginOperation['records']): Observed =>
+  observed.quorum === undefined
+    ? observed
+    : { ...observed, quorum: { ...observed.quorum, status: omitUndefined({ ...observed.quorum.status, ...records }) } };
+
 const withAuthEnabled = (observed: Observed, authEnabled: boolean): Observed =>
   observed.quorum === undefined
     ? observed
@@ -135,7 +141,9 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
         restartMembers(observed, ({ name }) => step.placements.some(({ member }) => member.name === name)),
       );
     case 'BeginOperation':
-      return applyMembershipChange(observed, step);
+      return applyMembershipChange(withRecords(observed, step.records), step);
+    case 'RecordSurge':
+      return withRecords(observed, step.records);
     case 'Configure':
       return mapPods(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
     case 'SetBudget':

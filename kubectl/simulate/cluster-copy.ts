@@ -2,7 +2,7 @@
  * Builds the planner's view of a live cluster from the status of its objects. Members reported as serving are modelled
  * as healthy, and all others as unreachable.
  */
-import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, parseOrdinal, peerURL } from '../../api/names.ts';
@@ -18,6 +18,9 @@ import type {
   ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
 import { majority } from '../../runtime/core/cluster/state.ts';
+import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
+import { TOPOLOGY_KEYS } from '../../runtime/core/placement/domains.ts';
+import { isSchedulable, mayRunOn } from '../../runtime/core/pods/scheduling.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
 
@@ -41,8 +44,8 @@ export type LiveCluster = {
   readonly pods: readonly Pod[] | undefined;
   /** Undefined if the user cannot read them. */
   readonly volumes?: readonly PersistentVolumeClaim[] | undefined;
-  /** The names of the cordoned nodes. */
-  readonly cordoned: ReadonlySet<string>;
+  /** Undefined if the user cannot read them. */
+  readonly nodes?: readonly Node[] | undefined;
 };
 
 /** The member ID of an incarnation that does not exist yet. */
@@ -57,13 +60,16 @@ export const servingPod = (
 ): ObservedPod => {
   const name = incarnationName(member.name, incarnation);
   const uid = `${name} at ${observed.now}`;
+  // A restarted member is assumed to stay where it is, and a new one to get a node of its own.
+  const { node = `the node of ${name}`, zone } = member.pods.find((pod) => pod.name === name) ?? {};
   return {
     name,
     uid,
     incarnation,
     deleting: false,
     phase: 'Running',
-    node: 'a node',
+    node,
+    zone,
     ip: undefined,
     ready: true,
     unschedulable: undefined,
@@ -127,6 +133,7 @@ export const volumeFor = (
         memberID: undefined,
         revisionFloor: undefined,
         namespace: observed.namespace,
+        createdWith: volumeRecord(member.spec),
         requested: volumeClaimTemplate?.spec.resources?.requests?.storage,
         metadata: metadataRecord(volumeClaimTemplate?.metadata ?? {}),
         problem: undefined,
@@ -185,6 +192,18 @@ export const memberFrom = (
 
 const readyCondition = ({ status }: EtcdMember) => status?.conditions?.find(({ type }) => type === 'Ready');
 
+const zoneOf = (node: Node | undefined): string | undefined => node?.metadata?.labels?.[TOPOLOGY_KEYS.zone];
+
+const currentPlaces = ({ nodes, members: [member] }: LiveCluster): Observed['places'] => {
+  const pod = member?.spec.template.spec;
+  return (
+    pod &&
+    nodes
+      ?.filter((node) => mayRunOn(pod, node))
+      .map((node) => ({ node: node.metadata?.name ?? '', zone: zoneOf(node), available: isSchedulable(pod, node) }))
+  );
+};
+
 /** A member's Pod in its current state. */
 const currentPod = (
   observed: Observed,
@@ -198,6 +217,7 @@ const currentPod = (
   const pod = live.pods?.find(({ metadata }) => metadata?.labels?.[LABELS.incarnation] === incarnation);
   const annotations = pod?.metadata?.annotations;
   const node = pod?.spec?.nodeName;
+  const host = live.nodes?.find(({ metadata }) => metadata?.name === node);
   const ready = readyCondition(object);
   const version = member.status.version ?? member.spec.version;
   const container = pod?.status?.containerStatuses?.find((one) => one.name === CONTAINER);
@@ -214,7 +234,11 @@ const currentPod = (
         }),
     ...(node === undefined
       ? {}
-      : { node, host: { is: 'ready', ...(live.cordoned.has(node) ? { cordoned: true } : {}) } }),
+      : {
+          node,
+          zone: zoneOf(host),
+          host: { is: 'ready', ...(host?.spec?.unschedulable === true ? { cordoned: true } : {}) },
+        }),
     ...(ready?.status === 'True'
       ? { etcd: serving.etcd.known ? known({ ...serving.etcd.value, version }) : serving.etcd }
       : {
@@ -232,6 +256,17 @@ const actualSize = ({ volumes, quorum }: LiveCluster, { name, requested }: Obser
   const { spec, status } = volumes.find(({ metadata }) => metadata?.name === name) ?? {};
   const sizes = [spec?.resources?.requests?.storage, status?.capacity?.storage].filter((size) => size !== undefined);
   return sizes.toSorted(compare)[0] ?? requested;
+};
+
+/** What the controller has requested for a volume, which decides whether `replaceVolumes` applies to it. */
+const volumeHistory = ({ volumes }: LiveCluster, { name }: ObservedVolume): Partial<ObservedVolume> => {
+  const annotations = volumes?.find(({ metadata }) => metadata?.name === name)?.metadata?.annotations;
+  if (annotations === undefined) return {};
+  const resized = annotations[ANNOTATIONS.resizeRequestedAt];
+  return {
+    createdWith: annotations[ANNOTATIONS.volume],
+    resizeRequestedAt: resized === undefined ? undefined : Date.parse(resized),
+  };
 };
 
 const buildMemberList = (observed: Observed, members: readonly ObservedMember[]): readonly ListedMember[] =>
@@ -285,6 +320,7 @@ export const copyCluster = (live: LiveCluster, hashes: Hashes): Observed => {
     },
     members: [],
     foreign: [],
+    places: currentPlaces(live),
     budget: undefined,
     membership: unknown('fewer than a majority of the members are serving'),
   };
@@ -297,7 +333,10 @@ export const copyCluster = (live: LiveCluster, hashes: Hashes): Observed => {
     return {
       ...member,
       pods: spec.replicas === 0 && status.phase === 'Paused' ? [] : [currentPod(bare, member, object, live, leaderID)],
-      volumes: volume === undefined ? [] : [{ ...volume, requested: actualSize(live, volume) }],
+      volumes:
+        volume === undefined
+          ? []
+          : [{ ...volume, requested: actualSize(live, volume), ...volumeHistory(live, volume) }],
     };
   });
   const listed = buildMemberList(bare, copies);

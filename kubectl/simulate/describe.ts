@@ -55,6 +55,8 @@ export const describeStep = (
     case 'BeginOperation': {
       const { kind, target } = step;
       if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
+      const standIn = (step.records?.surge ?? observed.quorum?.status.surge)?.standIn;
+      if (target === standIn && kind !== 'ReplaceMember') return [{ do: kind, member: target, standIn: true }];
       const { memberID } = observed.members.find(({ name }) => name === target)?.status ?? {};
       return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leaderFlag(leader, memberID)) }];
     }
@@ -94,7 +96,7 @@ const LEADER_LAST_STEPS: readonly SimulatedStep['do'][] = ['RestartMember', 'Rem
 const markUncertainSteps = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
   const election = steps.findIndex((step) => step.leads === true || step.do === 'StartMember');
   return steps.map(({ leads, ...step }, at) =>
-    election >= 0 && at > election && LEADER_LAST_STEPS.includes(step.do)
+    election >= 0 && at > election && step.standIn !== true && LEADER_LAST_STEPS.includes(step.do)
       ? { ...step, unsure: true }
       : { ...step, ...omitUndefined({ leads }) },
   );

@@ -26,6 +26,7 @@ import {
   endOperation,
   moveLeader,
   promote,
+  recordSurge,
   removeMember,
   retire,
 } from './members/operation.ts';
@@ -86,6 +87,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   SetBudget: setBudget,
 
   BeginOperation: beginOperation,
+  RecordSurge: recordSurge,
   AddLearner: addLearner,
   MakeVolumeEarly: provisionVolumeEarly,
   DeleteEarly: deleteEarly,

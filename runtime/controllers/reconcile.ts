@@ -45,6 +45,7 @@ const STATUS_WRITING_STEPS: readonly Step['do'][] = [
   'RecordAttempt',
   'AbandonAttempt',
   'RecordClusterID',
+  'RecordSurge',
   'BeginOperation',
   'EndOperation',
 ];

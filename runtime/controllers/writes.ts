@@ -176,7 +176,7 @@ export const writeMemberStatus = async (
 };
 
 /** The fields to write; undefined removes a field. */
-type QuorumChange = { readonly [Field in keyof EtcdQuorumStatus]?: EtcdQuorumStatus[Field] | undefined };
+export type QuorumChange = { readonly [Field in keyof EtcdQuorumStatus]?: EtcdQuorumStatus[Field] | undefined };
 
 /**
  * Merges the reconcile's status report into a status change, because a separate write would use more of the

@@ -9,7 +9,7 @@ import { bootstrappedOnce, noForeignMembers, restoredOnce } from './invariants/b
 import { dataBeforeWrites, dataReadable, verifiedBeforeServing } from './invariants/data.ts';
 import { finalizerRemovedLast, volumesKept } from './invariants/deletion.ts';
 import type { Invariant } from './invariants/invariant.ts';
-import { oneChangeAtATime, orphansOnly, quorumKept } from './invariants/membership.ts';
+import { oneChangeAtATime, orphansOnly, quorumKept, redundancyKept } from './invariants/membership.ts';
 import { recoveredWithConsent } from './invariants/recovery.ts';
 import { replacedWithConsent } from './invariants/restore-in-place.ts';
 import { takenOverWithConsent } from './invariants/takeover.ts';
@@ -33,6 +33,7 @@ const INVARIANTS: readonly Invariant[] = [
   replacedWithConsent,
   retainedVolumesKept,
   takenOverWithConsent,
+  redundancyKept,
 ];
 
 /** Returns the first invariant that the step would violate, with the cause, or undefined if the step is allowed. */

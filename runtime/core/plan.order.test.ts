@@ -206,7 +206,8 @@ const ORDER: Readonly<Record<string, Order>> = {
         },
       ),
   },
-  'stopWrongData, commitEntry': { free: 'each makes one call, and both finish within a second' },
+  'stopWrongData, abandonSurge': { free: 'each makes one call, and both finish within a second' },
+  'abandonSurge, commitEntry': { free: 'each makes one call, and both finish within a second' },
   'commitEntry, continueChange': {
     both: () =>
       withPod(
@@ -271,8 +272,9 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () => observed(...BOOTSTRAPPED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
   },
   'replaceMember, scale': { both: () => observed(...BOOTSTRAPPED, 'want 5', voter(0), voter(1), DEAD) },
-  'scale, removeOldMembers': {
-    free: 'the second waits for the desired size, at which the first has nothing to do',
+  'scale, removeStandIn': { free: 'both remove a surplus member, one at a time' },
+  'removeStandIn, removeOldMembers': {
+    free: 'there is no stand-in during a takeover',
   },
 
   'moveLeaderOffNode, writeMetadata': {
@@ -291,7 +293,15 @@ const ORDER: Readonly<Record<string, Order>> = {
   'annotateForAutoscalers, replacementBlocked': {
     both: () =>
       withPod(
-        { ...observed(...SINGLE_MEMBER, voter(0).replace('slot 0', 'slot 0 deleting')), hasLocalVolume: known(true) },
+        {
+          ...observed(
+            ...SINGLE_MEMBER,
+            voter(0)
+              .replace(/ \| answers [^|]*/, ' ')
+              .replace('slot 0', 'slot 0 deleting'),
+          ),
+          hasLocalVolume: known(true),
+        },
         0,
         { eviction: {} },
       ),
@@ -353,6 +363,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'copyGatewayCertificate, returnUnusedSlot': { free: 'the second only waits, for at most five seconds' },
   'returnUnusedSlot, waitForNewCertificates': { free: 'both only wait' },
   'waitForNewCertificates, waitForVolumes': { free: 'the second only reports' },
+  'waitForVolumes, moveMembers': { free: 'the first ignores volumes that the second replaces' },
 };
 
 const HOSTED = 'running ready voter proven host=ready';

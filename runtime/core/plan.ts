@@ -61,9 +61,11 @@ import {
 } from './takeover/stateful-set.ts';
 import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
+import { abandonSurge, removeStandIn } from './updates/end-surge.ts';
 import { annotateForAutoscalers } from './updates/eviction.ts';
 import { growFullVolume } from './updates/full-volume.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
+import { moveMembers } from './updates/moves.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
 import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
 import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
@@ -140,6 +142,8 @@ export const PHASES: readonly Phase[] = [
     recoverQuorum,
     // continueChange would wait forever for a learner that runs on another cluster's data.
     stopWrongData,
+    // continueChange would wait forever for a stand-in that has no room or is no longer needed.
+    abandonSurge,
     // continueChange may be waiting for a learner that only responds after this rule commits a Raft entry.
     commitEntry,
     // Completes or rolls back a membership change while the members that must vote on it are still running.
@@ -185,8 +189,10 @@ export const PHASES: readonly Phase[] = [
     unknownMembers,
     // etcd rejects adding a member while a voter is unreachable, so the lost voter is removed first.
     replaceMember,
-    // Also adds the second member that a single-member cluster needs before its member can be replaced.
+    // Also adds the stand-in that a serving member needs before it is replaced.
     scale,
+    // Requires the last successor to have joined.
+    removeStandIn,
     // Requires all new members to have joined.
     removeOldMembers,
   }),
@@ -234,8 +240,10 @@ export const PHASES: readonly Phase[] = [
     returnUnusedSlot,
     // Waits for kubelets and clients, which should not delay any rule that does work.
     waitForNewCertificates,
-    // An expansion can take minutes or never finish, and nothing else depends on it.
+    // An expansion can take minutes or never finish, and no rule above depends on it.
     waitForVolumes,
+    // These moves are optional, and one that is blocked must not hold up anything else.
+    moveMembers,
   }),
 ];
 

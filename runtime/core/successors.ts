@@ -8,9 +8,11 @@ import type { Reason } from '../../api/reasons.ts';
 import { desiredSize } from './cluster/old-members.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
+import { mayRemoveFirst, withNoRoom } from './cluster/surge.ts';
 import { restartConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
 import { allPods } from './pods/member-predicates.ts';
+import { isQuotaExceeded } from './pods/resource-quota.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
 import type { Installation } from './store/installation.ts';
@@ -19,6 +21,8 @@ export type Successors = {
   readonly namespace: string;
   /** Name of the EtcdMember that they belong to. */
   readonly member: string;
+  /** Set if they belong to a stand-in. The replacement goes ahead without an optional one that exceeds a quota. */
+  readonly standIn?: 'optional' | 'required';
   readonly pods: readonly Pod[];
   readonly volumes: readonly PersistentVolumeClaim[];
   /** Names of the objects that will be gone by then and no longer count against a ResourceQuota. */
@@ -97,6 +101,14 @@ const successorsOfReplacement = (
     : buildSuccessors(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
 };
 
+/** A stand-in is built like the member that it stands in for, but has to fit beside it. */
+const successorsOfSurge = (s: ClusterState, { records: { surge } }: StepOf<'RecordSurge'>): Successors | undefined => {
+  const slot = surge?.noRoom === undefined ? findSlot(s, surge?.member) : undefined;
+  if (surge === undefined || slot === undefined) return undefined;
+  const standIn = mayRemoveFirst(s, surge) ? 'optional' : 'required';
+  return { ...buildSuccessors(s, slot, FUTURE_TOKEN, { pods: [], volumes: [] }), standIn };
+};
+
 /** The survivor has to stop before the Pod that copies its data can be created. */
 const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
   const slot = findSlot(s, step.target);
@@ -122,6 +134,8 @@ export const listSuccessors = (s: ClusterState, step: Step, installation: Instal
       return step.reason === 'RollingOut' ? successorsOfRestart(s, step.pods[0]) : undefined;
     case 'MoveLeader':
       return successorsOfRestart(s, step.restarts);
+    case 'RecordSurge':
+      return successorsOfSurge(s, step);
     case 'BeginOperation':
       return successorsOfReplacement(s, step);
     case 'EndOperation':
@@ -145,8 +159,16 @@ export const heldMessage = (member: string, { reason, message }: Refusal): strin
       : ''
   }`;
 
+export const proceedsWithoutStandIn = ({ standIn }: Successors, { message }: Refusal): boolean =>
+  standIn === 'optional' && isQuotaExceeded(message);
+
 /** The step to execute instead of one whose successors were rejected. */
-export const stepAfterRefusal = (s: ClusterState, step: Step, { member }: Successors, refusal: Refusal): Step => {
+export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Successors, refusal: Refusal): Step => {
+  const surge = step.do === 'RecordSurge' ? step.records.surge : undefined;
+  if (surge !== undefined && proceedsWithoutStandIn(successors, refusal)) {
+    const records = { surge: withNoRoom(s, surge, refusal.message) };
+    return { do: 'RecordSurge', why: `there is no room for one more member: ${refusal.message}`, records };
+  }
   switch (step.do) {
     case 'EndOperation': {
       // The next reconcile plans the rejected operation separately and reports the rejection.
@@ -165,6 +187,6 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, { member }: Succes
       }
       return refuseCutOver(s, refusal.reason, `the restored member could not start: ${refusal.message}`);
     default:
-      return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(member, refusal) };
+      return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(successors.member, refusal) };
   }
 };

@@ -203,11 +203,11 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                          description: Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
+                          description: Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except with replaceVolumes or to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('0')) > 0
                               message: spec.defaults.storage.size must be > 0 and a quantity; set the capacity of one member, such as 8Gi or 8G, not 8GB
-                        storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap.'}
+                        storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes.'}
                         retention: {type: string, enum: [Delete, Retain], description: 'What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.'}
                         retainFor: {type: string, maxLength: 10, pattern: '^[0-9]{1,9}(m|h|d)$', description: 'How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete. Ignored if retention is Retain.'}
                     resources:
@@ -504,6 +504,7 @@ spec:
                       description: The etcd container image.
                       properties:
                         repository: {type: string, maxLength: 255, description: Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with., x-kubernetes-validations: [{rule: "self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')", message: 'spec.defaults.image.repository must be an image repository without a tag or digest, such as registry.example.org/mirror/etcd; the tag comes from spec.version'}]}
+                    rebalance: {type: boolean, description: 'Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.'}
                     progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600.}
                 limits:
                   type: object

@@ -49,6 +49,8 @@ spec:
                 replicas: {type: integer, format: int32, minimum: 0, maximum: 9, description: Desired number of voters.}
                 version: {type: string, maxLength: 32, pattern: '^\d+\.\d+\.\d+$', description: Desired etcd version.}
                 medium: {type: string, enum: ["", Memory], description: 'Empty for volumes, Memory for tmpfs.'}
+                replaceVolumes: {type: boolean, description: Whether members are replaced if their volume has another class or is larger than requested.}
+                rebalance: {type: boolean, description: Whether members are moved off a node or zone whose loss would cost the quorum.}
                 suspend: {type: boolean, description: Whether the controller only reports the status and changes nothing.}
                 progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded.}
                 restore:
@@ -572,7 +574,7 @@ spec:
                         clusterID: {type: string, description: The cluster ID it refers to.}
                 survivors:
                   type: array
-                  maxItems: 9
+                  maxItems: 10
                   description: Members that still respond during quorum loss, most up to date first.
                   items:
                     type: object
@@ -694,6 +696,31 @@ spec:
                         fencedSince: {type: string, format: date-time, description: When termination of the lost cluster's first Pod was requested.}
                     why: {type: string, description: Why the operation was started.}
                     cause: {type: string, description: Reason of the problem being repaired. Unset unless this is a repair.}
+                surge:
+                  type: object
+                  description: >-
+                    Present while serving members are replaced. Unless noRoom is set, the cluster gets one member more
+                    than replicas, the stand-in.
+                  required: [purpose, member, why, clusterID, since, settings]
+                  properties:
+                    purpose: {type: string, enum: [Deletion, Rollout, Volume, Rebalance], description: What requires the replacement.}
+                    member: {type: string, description: Name of the EtcdMember that is being replaced.}
+                    incarnation: {type: string, description: Token of the incarnation that is being replaced.}
+                    why: {type: string, description: Why it is replaced.}
+                    standIn: {type: string, description: Name of the stand-in's EtcdMember.}
+                    clusterID: {type: string, description: ID of the cluster. A recovery or restore ends the surge.}
+                    since: {type: string, format: date-time, description: When this replacement began or noRoom was set.}
+                    settings: {type: string, description: Fingerprint of the settings that decide whether a new member finds room.}
+                    avoidNodes: {type: array, maxItems: 32, items: {type: string}, description: Nodes that the stand-in and the successor avoid.}
+                    avoidZones: {type: array, maxItems: 32, items: {type: string}, description: Zones that the stand-in and the successor avoid.}
+                    noRoom: {type: string, description: Why no extra member could start.}
+                rebalancing:
+                  type: object
+                  description: Attempts to rebalance, which stop once there are as many as replicas.
+                  required: [attempts, lastTime]
+                  properties:
+                    attempts: {type: integer, format: int32, minimum: 1, description: Number of attempts.}
+                    lastTime: {type: string, format: date-time, description: When the last attempt began.}
                 pastChanges:
                   type: array
                   maxItems: 20

@@ -73,13 +73,20 @@ describe('waiting for a new node', () => {
   for (const [what, spec, cause] of [
     ['a Pod was deleted', {}, deletePod],
     ['a member was lost and is being replaced', { storage: { medium: 'Memory' } }, deletePod],
-    ['an EtcdMember was deleted', {}, (harness: Harness) => harness.remove(resources.etcdmembers, 'demo-1')],
+    [
+      'a deleted member had to leave without a stand-in',
+      {},
+      async (harness: Harness) => {
+        harness.remove(resources.etcdmembers, 'demo-1');
+        await harness.advance(60_000);
+      },
+    ],
   ] as const) {
     it(
       `is Degraded at once if ${what}, but not in a later scale-up`,
       withCluster(spec, async (harness) => {
         harness.kubelet.makeUnschedulable(ALL);
-        cause(harness);
+        await cause(harness);
         await harness.advance(30_000);
         assert.equal(reasons(harness), DEGRADED);
         harness.kubelet.makeUnschedulable(undefined);

@@ -134,7 +134,6 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
         quorum,
         members: harness.members,
         pods: harness.pods,
-        cordoned: new Set<string>(),
       };
       const predicted = simulate(live, installed, { spec: etcdCluster.spec }, { spec: editedSpec }, hashes);
       const events = watchMembers(harness);

@@ -48,6 +48,55 @@ const assertHeld = async (
   assert.ok(!harness.events.some((event) => event.reason === 'RollingOut'), 'no event announces a restart');
 };
 
+const allowThreePods = (harness: Harness): void =>
+  rejectPods(harness, () =>
+    harness.pods.length < 3 ? undefined : 'exceeded quota: team, requested: pods=1, used: pods=3, limited: pods=3',
+  );
+
+describe('a move', () => {
+  it(
+    'to another class waits for room in the quota, whereas a deleted member leaves first',
+    withCluster({}, async (harness) => {
+      allowThreePods(harness);
+      await assertHeld(
+        harness,
+        { storage: { storageClassName: 'fast', replaceVolumes: true } },
+        'PodRefused',
+        /exceeded quota/,
+      );
+      harness.edit({ storage: { replaceVolumes: false } });
+      harness.remove(resources.etcdmembers, 'demo-1');
+      await harness.advance(20_000);
+      await harness.settled();
+      assert.deepEqual(harness.changes.slice(-2), ['ReplaceMember emptied', 'AddMember joined']);
+      assert.match(harness.quorum?.status?.pastChanges?.[0]?.why ?? '', /no room for a stand-in/);
+    }),
+  );
+
+  it(
+    'to smaller volumes starts only once the quota and the data fit',
+    withCluster({ replicas: 1, storage: { size: '8Gi' } }, async (harness) => {
+      const sizes = () => harness.volumes.map(({ spec }) => spec?.resources?.requests?.storage);
+      harness.edit({ storage: { size: '1Gi', replaceVolumes: true } });
+      await harness.advance(20_000);
+      const accepted = harness.etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted');
+      assert.match(`${accepted?.reason} ${accepted?.message}`, /^StorageKept .*quotaBackendBytes to 344870912 or less/);
+      harness.etcd.fragment(harness.kubelet.diskOf(harness.podOf(0).metadata.name), 90n << 20n);
+      await assertHeld(
+        harness,
+        { options: { quotaBackendBytes: 100 << 20 } },
+        'ReplacementHeld',
+        /database exceeds 80%/,
+      );
+      assert.deepEqual(sizes(), ['8Gi']);
+      harness.edit({ options: { quotaBackendBytes: 300 << 20 } });
+      await harness.until(() => sizes().join() === '1Gi', 'the volume is replaced');
+      await harness.settled();
+      await assertCanary(harness);
+    }),
+  );
+});
+
 describe('a rollout', () => {
   for (const [what, spec] of [
     ['a single member', { replicas: 1 }],
@@ -78,7 +127,7 @@ describe('a rollout', () => {
       rejectPods(harness, (pod) => (harness.pods.some(memoryLimit) ? limitRange(pod) : undefined));
       harness.edit(limits('1Gi'));
       await assertStalled(harness, 'PodRefused', /maximum memory/);
-      assert.equal((await harness.membership())?.members.length, 3);
+      assert.equal((await harness.membership())?.members.length, 4, 'all three members and the stand-in');
     }),
   );
 
@@ -296,6 +345,21 @@ describe('kubectl etcd plan', () => {
         },
       },
     );
+
+  it(
+    'predicts the stand-in, and what happens if the quota has no room for it',
+    withCluster({ storage: { replaceVolumes: true } }, async (harness) => {
+      const edit = 'storage.storageClassName=fast';
+      assert.match(
+        (await runPlan(harness, edit)).output,
+        /3 members are replaced.*demo-3 joins as a stand-in.*demo-3 is removed/s,
+      );
+      allowThreePods(harness);
+      const { code, output } = await runPlan(harness, edit);
+      assert.equal(code, 4);
+      assert.match(output, /No members change.*exceeded\s+quota/s);
+    }),
+  );
 
   it(
     'predicts a rejected Pod and an impossible placement without creating anything',

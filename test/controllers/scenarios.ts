@@ -16,6 +16,7 @@ import { defragScenarios } from './defrag-scenarios.ts';
 import { earlyVolumeScenarios } from './early-volume-scenarios.ts';
 import { assertGone } from './final-state.ts';
 import { CLUSTER, type Harness, NAMESPACE } from './harness.ts';
+import { moveScenarios } from './move-scenarios.ts';
 import { nodeScenarios } from './node-scenarios.ts';
 import { recoveryScenarios } from './recovery-scenarios.ts';
 import { restoreScenarios } from './restore-scenarios.ts';
@@ -81,6 +82,7 @@ export const scenarios: readonly Scenario[] = [
   ...takeoverScenarios,
   ...adoptionScenarios,
   ...earlyVolumeScenarios,
+  ...moveScenarios,
   {
     name: 'adds and replaces members that receive a Raft snapshot while no client is writing',
     setup: (harness) => bootstrapped(harness, { replicas: 1 }),

@@ -199,7 +199,12 @@ describe('the trace of a change', () => {
       () => harness.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== first,
       'the EtcdMember is recreated',
     );
-    assert.deepEqual(await finishedChanges(), ['ReplaceMember emptied', 'AddMember joined']);
+    assert.deepEqual(await finishedChanges(), [
+      'AddMember joined',
+      'ReplaceMember emptied',
+      'AddMember joined',
+      'RemoveMember removed',
+    ]);
     harness.edit({ replicas: 2 });
     assert.deepEqual(await finishedChanges(), ['RemoveMember removed']);
     harness.edit({ replicas: 0 });

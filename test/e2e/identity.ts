@@ -170,6 +170,7 @@ export type MembershipWatch = AsyncDisposable & {
   /** The number of successful samples, so that a test can show that it observed something. */
   samples(): number;
   maxLearners(): number;
+  minVoters(): number;
   /** All cluster IDs that members have reported. */
   clusterIDs(): readonly string[];
 };
@@ -179,10 +180,13 @@ export const watchMembership = (ns: TestNamespace, name: string): MembershipWatc
   const clusterIDs = new Set<string>();
   let samples = 0;
   let maxLearners = 0;
+  let minVoters = Number.POSITIVE_INFINITY;
   let stopped = false;
   const sample = async (pod: { name: string; ip: string }): Promise<void> => {
     clusterIDs.add((await fetchMemberStatus(ns, pod, 500)).clusterID);
-    const learners = (await fetchMemberList(ns, pod, 500)).filter(({ isLearner }) => isLearner).length;
+    const members = await fetchMemberList(ns, pod, 500);
+    const learners = members.filter(({ isLearner }) => isLearner).length;
+    minVoters = Math.min(minVoters, members.length - learners);
     maxLearners = Math.max(maxLearners, learners);
     samples += 1;
   };
@@ -198,6 +202,7 @@ export const watchMembership = (ns: TestNamespace, name: string): MembershipWatc
   return {
     samples: () => samples,
     maxLearners: () => maxLearners,
+    minVoters: () => minVoters,
     clusterIDs: () => [...clusterIDs],
     [Symbol.asyncDispose]: async () => {
       stopped = true;

@@ -6,6 +6,8 @@ const steadyStatePrelude = (replicas: number, how = ''): readonly string[] => [
   'run',
 ];
 
+const MOVE = 'claim class=fast replaceVolumes';
+
 const DATA_FAULTS = ['restart %', 'wipe % ended', 'delete pod %', 'delete volume %'] as const;
 const NODE_FAULTS = ['lose %', 'cut %', 'lag %', 'fail %'] as const;
 const RECORD_FAULTS = ['delete quorum', 'delete member %', 'foreign % ended'] as const;
@@ -88,6 +90,24 @@ export const sweeps: readonly Sweep[] = [
     steadyStatePrelude(3, ' version=3.5.35'),
     { edits: 2, faults: 1, deaths: 1 },
     { edits: ['claim version=3.6.16', 'claim template=2', 'claim version=3.5.35'], faults: ['restart %', 'cut %'] },
+  ),
+  sweep(
+    '1 moved to another class',
+    steadyStatePrelude(1),
+    { edits: 2, deaths: 1, jumps: 1 },
+    { edits: [MOVE, 'claim replaceVolumes=off', 'claim replicas=0', 'claim replicas=2'] },
+  ),
+  sweep(
+    '3 moved to another class',
+    [...steadyStatePrelude(3), MOVE],
+    { faults: 1 },
+    { faults: [...DATA_FAULTS, 'lose %', 'delete quorum', 'delete member %'] },
+  ),
+  sweep(
+    '3 rebalanced, with stale reads',
+    ['nodes open=node-1,node-2', ...steadyStatePrelude(3, ' rebalance'), 'nodes open=node-1,node-2,node-3'],
+    { late: 1, edits: 1 },
+    { edits: ['claim rebalance=off', 'claim replicas=2'] },
   ),
   sweep(
     '3 with stale reads',

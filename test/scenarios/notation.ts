@@ -52,6 +52,9 @@ export type Shape = {
   readonly template: string;
   /** The value of a label that the spec sets on all Pods and volumes. */
   readonly label: string | undefined;
+  readonly storageClassName?: string;
+  readonly replaceVolumes?: boolean;
+  readonly rebalance?: boolean;
 };
 
 export const DEFAULT_SHAPE: Shape = {
@@ -78,7 +81,12 @@ export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
   },
   ...(shape.medium === 'Memory'
     ? {}
-    : { volumeClaimTemplate: { metadata: metadataOf(shape), spec: { accessModes: ['ReadWriteOnce'] } } }),
+    : {
+        volumeClaimTemplate: {
+          metadata: metadataOf(shape),
+          spec: { accessModes: ['ReadWriteOnce'], ...omitUndefined({ storageClassName: shape.storageClassName }) },
+        },
+      }),
 });
 
 /** A readable substitute for the real SHA-256 hash. */

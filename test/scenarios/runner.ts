@@ -127,6 +127,8 @@ export const describeStep = (step: Step): string => {
       return `SetBudget ${step.minAvailable ?? 'none'}${step.alwaysEvictUnhealthy ? ', unhealthy Pods may be evicted' : ''}`;
     case 'BeginOperation':
       return `BeginOperation ${step.kind} ${step.target}: ${step.why}`;
+    case 'RecordSurge':
+      return `RecordSurge: ${step.why}`;
     case 'MakeVolumeEarly':
       return `MakeVolumeEarly for ${step.member}`;
     case 'DeleteEarly':
@@ -326,6 +328,9 @@ const parseShape = (fields: ReadonlyMap<string, string>): Partial<Shape> => ({
   ...(fields.has('retainFor') ? { retainFor: fields.get('retainFor') ?? '' } : {}),
   ...(fields.has('version') ? { version: fields.get('version') ?? '' } : {}),
   ...(fields.has('template') ? { template: fields.get('template') ?? '' } : {}),
+  ...omitUndefined({ storageClassName: fields.get('class') }),
+  ...(fields.has('replaceVolumes') ? { replaceVolumes: fields.get('replaceVolumes') !== 'off' } : {}),
+  ...(fields.has('rebalance') ? { rebalance: fields.get('rebalance') !== 'off' } : {}),
   ...(fields.has('label') ? { label: fields.get('label') ?? '' } : {}),
   ...(fields.has('snapshotCount') ? { options: { snapshotCount: Number(fields.get('snapshotCount')) } } : {}),
 });
@@ -401,7 +406,9 @@ export const runCommand = (sim: Simulation, directive: string): string => {
         until: (step) => step.do === fields.get('until'),
         each: ({ rule, step, stepError }) => {
           const text = `${rule}: ${describeStep(step)}${stepError === undefined ? '' : ` -> ${stepError.reason}: ${stepError.message}`}`;
-          if (text !== lines.at(-1)) lines.push(text);
+          // `run changes` lists only the membership changes and the requests for manual action.
+          const isShown = !fields.has('changes') || /BeginOperation|RecordSurge|MoveLeader|AskHuman/.test(text);
+          if (isShown && text !== lines.at(-1)) lines.push(text);
         },
       });
       return [...lines, last.sketch].join('\n');
@@ -555,6 +562,15 @@ export const runCommand = (sim: Simulation, directive: string): string => {
     case 'first-snapshot':
       sim.firstSnapshot = first === 'deleted' ? undefined : { phase: first === 'fails' ? 'Failed' : 'Complete' };
       return 'ok';
+    case 'nodes':
+      if (fields.has('open')) sim.nodes = fields.get('open')?.split(',') ?? [];
+      if (fields.has('forced')) sim.forcedNode = fields.get('forced') || undefined;
+      return (
+        sim.pods
+          .map((pod) => `${pod.member}@${pod.node}`)
+          .toSorted()
+          .join(' ') || 'ok'
+      );
     case 'quiet':
       sim.quiet = !fields.has('off');
       return 'ok';

@@ -20,7 +20,7 @@ import { acceptSpec } from '../../functions/composing/accepted.ts';
 import type { Cluster as FunctionCluster } from '../../functions/composing/cluster.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../../functions/composing/protocol.ts';
-import { desiredOrdinals, memberKey } from '../../functions/composing/slots.ts';
+import { memberKey, ordinalsWithStandIn } from '../../functions/composing/slots.ts';
 import { mustReadEtcdCluster } from '../../runtime/controllers/observe/etcd-cluster.ts';
 import type { Fact } from '../../runtime/core/cluster/fact.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
@@ -59,6 +59,7 @@ import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts'
 import type { OwnArchive } from '../../runtime/core/store/sources.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
 import type { EtcdMember, EtcdMembership } from '../../runtime/ports/etcd.ts';
+import { chooseNode, forcesMajority } from './nodes.ts';
 import {
   appliedMetadata,
   buildEtcdStatus,
@@ -84,6 +85,7 @@ export type SimPod = {
   incarnation: string;
   deleting: boolean;
   phase: ObservedPod['phase'];
+  node?: string | undefined;
   createdAt: number;
   controllerUID: string | undefined;
   voterRole: boolean;
@@ -128,6 +130,9 @@ export type SimVolume = {
   incarnation: string;
   deleting: boolean;
   bound: boolean;
+  /** The node of its first Pod, to which later Pods are tied. */
+  node?: string | undefined;
+  createdWith?: string | undefined;
   createdAt: number;
   clusterUID: string | undefined;
   clusterID: string | undefined;
@@ -208,6 +213,10 @@ export type Simulation = {
   composing: boolean;
   /** If set, the API server rejects Pods with this message. */
   podRejection: string | undefined;
+  /** The nodes that accept new Pods. */
+  nodes: string[];
+  /** If set, new Pods land on this node whatever they request. */
+  forcedNode?: string | undefined;
   unschedulable: string | undefined;
   unprovisioned: string | undefined;
   imagePullError: string | undefined;
@@ -268,6 +277,7 @@ export const emptySimulation = (): Simulation => ({
   etcd: [],
   composing: true,
   podRejection: undefined,
+  nodes: ['node-1', 'node-2', 'node-3'],
   unschedulable: undefined,
   unprovisioned: undefined,
   imagePullError: undefined,
@@ -704,6 +714,7 @@ export const turnCrossplane = (sim: Simulation): void => {
     version,
     medium,
     ...omitUndefined({ recovery: etcdCluster.recovery, takeover: etcdCluster.takeover }),
+    ...omitUndefined({ replaceVolumes: shape.replaceVolumes, rebalance: shape.rebalance }),
     ...(sim.restoring ? { restore: { source: { pvc: { claimName: 'backups', subPath: 'orders.db' } } } } : {}),
   };
   if (sim.quorum === undefined) {
@@ -739,10 +750,11 @@ export const turnCrossplane = (sim: Simulation): void => {
       required: object,
     };
   });
-  const wanted = desiredOrdinals(
+  const wanted = ordinalsWithStandIn(
     slots.toSorted((a, b) => a.ordinal - b.ordinal),
-    { uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionCluster,
+    { name: CLUSTER, uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionCluster,
     (sim.quorum.status.returning?.members ?? []).map((name) => parseOrdinal(CLUSTER, name) ?? -1),
+    sim.quorum.status,
   );
   for (const ordinal of wanted) {
     const name = memberName(CLUSTER, ordinal);
@@ -832,7 +844,7 @@ const observedPod = (sim: Simulation, pod: SimPod): ObservedPod => {
     incarnation: pod.incarnation,
     deleting: pod.deleting,
     phase: pod.phase,
-    node: pod.phase === 'Pending' && !isSchedulable(sim, pod) ? undefined : 'node-1',
+    node: pod.phase === 'Pending' && !isSchedulable(sim, pod) ? undefined : (pod.node ?? 'node-1'),
     ip: pod.phase === 'Pending' ? undefined : '10.0.0.1',
     ready: pod.ready,
     unschedulable: container.id === undefined ? sim.unschedulable : undefined,
@@ -916,6 +928,7 @@ const observedVolume = (sim: Simulation, volume: SimVolume): ObservedVolume => (
   revisionFloor: volume.floor,
   namespace: NAMESPACE,
   metadata: volume.metadata,
+  createdWith: volume.createdWith,
   problem: volume.bound ? undefined : sim.unprovisioned,
 });
 
@@ -1041,6 +1054,7 @@ const observedContext = (sim: Simulation): Observed => {
         }
       : {}),
     agentImage: 'runtime:test',
+    places: sim.nodes.map((node) => ({ node, available: true })),
     snapshots: sim.stored.map(observedSnapshot),
     ...omitUndefined({ archive: sim.archived && observedArchive(sim.archived) }),
     ...lastSeenIn(sim),
@@ -1105,6 +1119,7 @@ const changeQuorum = (sim: Simulation, decision: Decision, change: Partial<EtcdQ
   writeQuorum(sim, decision, buildQuorumStatus(decision, decision.clusterState, change));
 
 const buildOperationStatus = (sim: Simulation, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
+  ...(step.records as Partial<EtcdQuorumStatus>),
   operation: {
     id: nextID(sim, 'op'),
     kind: step.kind,
@@ -1188,6 +1203,7 @@ const newVolume = (sim: Simulation, { clusterState }: Decision, member: SimMembe
   incarnation,
   deleting: false,
   bound: false,
+  createdWith: volumeRecord(memberSpec(member.shape)),
   createdAt: sim.now,
   clusterUID: clusterState.quorum?.controllerUID,
   clusterID: undefined,
@@ -1256,6 +1272,9 @@ function* bringUp(sim: Simulation, decision: Decision, placement: Placement): Ge
   }
   if (!sim.pods.some((pod) => pod.name === name)) {
     const pod = newPod(sim, decision, member, placement.incarnation, placement.config);
+    const volume = sim.volumes.find((one) => one.name === name);
+    pod.node = volume?.node ?? sim.forcedNode ?? chooseNode(decision.clusterState, member.name, sim.nodes, sim.pods);
+    if (volume !== undefined) volume.node = pod.node;
     if (placement.fill !== undefined) {
       const { location, clusterToken: token, bump } = placement.fill;
       const from = storedAt(sim, locationName(location));
@@ -1477,7 +1496,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
             };
       return undefined;
     case 'BeginOperation':
+      assertSpreadKept(clusterState, step);
       changeQuorum(sim, decision, buildOperationStatus(sim, clusterState, step));
+      return undefined;
+    case 'RecordSurge':
+      changeQuorum(sim, decision, step.records as Partial<EtcdQuorumStatus>);
       return undefined;
     case 'MakeVolumeEarly': {
       const member = sim.members.find(({ name }) => name === step.member);
@@ -1569,6 +1592,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         yield;
       }
       const after = classify(observedAfterEnd(clusterState.observed, step));
+      if (step.next !== undefined) assertSpreadKept(after, step.next);
       writeQuorum(
         sim,
         decision,
@@ -1891,6 +1915,12 @@ export const reconcile = (
 };
 
 // Forbidden states
+
+/** Checks every removal of a scale-down. A stand-in leaves wherever it runs, so that the members keep their names. */
+const assertSpreadKept = (s: ClusterState, { kind, target }: BeginOperation): void => {
+  if (kind === 'RemoveMember' && s.quorum?.status.surge === undefined && forcesMajority(s, target))
+    throw new Violation(`removing ${target} leaves a majority on one node, which another choice would avoid`);
+};
 
 export const assertSafeState = (sim: Simulation): void => {
   const ours = sim.etcd.filter(({ foreign }) => !foreign);

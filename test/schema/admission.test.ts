@@ -712,6 +712,19 @@ describe('an updated EtcdCluster', () => {
       assertRejected(await change(from, to), 'spec.externalService.loadBalancerClass', 'is immutable');
   });
 
+  it('is accepted with another class or smaller volumes if it sets replaceVolumes', async () => {
+    const status = { clusterID: 'cdf818194e3a8c32' };
+    const from = { storage: { size: '8Gi', storageClassName: 'slow' } };
+    for (const storage of [{ size: '2Gi' }, { size: '8Gi', storageClassName: 'fast' }])
+      assertAccepted(await changeWith(status, from, { storage: { ...storage, replaceVolumes: true } }));
+    const inMemory = (size: string): Spec => ({ storage: { medium: 'Memory', size, replaceVolumes: true } });
+    assertRejected(
+      await changeWith(status, inMemory('2Gi'), inMemory('1Gi')),
+      'spec.storage.size',
+      'cannot be decreased',
+    );
+  });
+
   it('is accepted with a smaller size only down to the smallest volume of an incomplete expansion', async () => {
     const status = { clusterID: 'cdf818194e3a8c32', smallestVolumeSize: '2Gi' };
     const from = { storage: { size: '8Gi' } };

@@ -17,7 +17,7 @@ import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
-import { readCordoned, readInstalled } from '../../cli/read-installed.ts';
+import { readInstalled } from '../../cli/read-installed.ts';
 import {
   type ClusterForecast,
   DISRUPTIVE_STEPS,
@@ -91,6 +91,12 @@ const collectRemarks = (
   return [
     ...(fewest < 3 && steps.some((step) => step.do === 'RestartMember')
       ? ['with fewer than three members, the cluster is unavailable while a member restarts']
+      : []),
+    ...(steps.some((step) => step.do === 'ReplaceMember') && !steps.some(({ standIn }) => standIn)
+      ? ['no stand-in can join, so each member leaves before its successor joins']
+      : []),
+    ...(desired.storage?.replaceVolumes === true && lowersSize(spec, desired)
+      ? ['the operator first checks that the database fits on the smaller volumes']
       : []),
     ...(!equalJson(spec.tls, desired.tls) ? [CERTIFICATES] : []),
     ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
@@ -181,7 +187,7 @@ const withPreflight = async (
   all: readonly Successors[],
   { kube, signal }: Reader,
 ): Promise<Simulated & Pick<PlanResult, 'notShown'>> => {
-  const { checkAdmission, checkPlacement, heldMessage } = await import('../../lazy.ts');
+  const { checkAdmission, checkPlacement, heldMessage, proceedsWithoutStandIn } = await import('../../lazy.ts');
   const notShown = new Map<string, NotShown>();
   const runCheck = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
     if (notShown.has(what)) return undefined;
@@ -189,6 +195,7 @@ const withPreflight = async (
     if (!read.known) notShown.set(what, read.missing);
     return ifKnown(read);
   };
+  let { steps } = simulated;
   for (const successors of all) {
     const admission = await runCheck(
       'whether the namespace accepts the new Pods',
@@ -201,12 +208,14 @@ const withPreflight = async (
         checkPlacement(kube, successors, admission?.admitted ?? [], signal),
       ));
     if (refusal === undefined) continue;
+    if (successors.standIn !== undefined) steps = steps.filter(({ standIn }) => standIn !== true);
+    if (proceedsWithoutStandIn(successors, refusal)) continue;
     const { member } = successors;
-    const stopped = simulated.steps.findIndex((step) => step.member === member && DISRUPTIVE_STEPS.includes(step.do));
+    const stopped = steps.findIndex((step) => step.member === member && DISRUPTIVE_STEPS.includes(step.do));
     const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
-    return { ...simulated, steps: simulated.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
+    return { ...simulated, steps: steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
   }
-  return { ...simulated, notShown: [...notShown.values()] };
+  return { ...simulated, steps, notShown: [...notShown.values()] };
 };
 
 const planEdit = async (
@@ -217,8 +226,12 @@ const planEdit = async (
 ): Promise<PlanResult> => {
   const { simulate, RenderMismatchError, hashes } = await import('../../lazy.ts');
   const { name, namespace, now } = observed;
-  const [cordoned, volumes] = await Promise.all([
-    readCordoned(reader),
+  const [nodes, volumes] = await Promise.all([
+    tryRead(
+      'the zones of the nodes and whether a node is cordoned, which decide the member to remove or move',
+      'list nodes',
+      reader.kube.list(resources.nodes, reader),
+    ),
     readVolumes(reader, namespace, `${LABELS.cluster}=${name}`),
   ]);
   const current = { spec: userSpec(etcdCluster), annotations: etcdCluster.metadata.annotations };
@@ -226,15 +239,18 @@ const planEdit = async (
     ...{ name, namespace, now, quorum, members, claimUID: etcdCluster.metadata.uid },
     pods: ifKnown(observed.pods),
     volumes: ifKnown(volumes),
-    cordoned: ifKnown(cordoned) ?? new Set<string>(),
+    nodes: ifKnown(nodes)?.items,
   };
   try {
     const { successors, remarks, ...simulated } = simulate(live, installed, current, desired, hashes);
     const checked = await withPreflight(simulated, successors.map(withIDsOf(live.pods?.[0]?.spec)), reader);
     const simulation = await withExpansionCheck(checked, volumes, reader);
     const outcome = outcomeOf(simulation);
-    const reverts = outcome !== 'Refused' && lowersSize(current.spec, desired.spec);
-    const removesMember = simulation.steps.some((step) => step.do === 'RemoveMember');
+    const reverts =
+      outcome !== 'Refused' && desired.spec.storage?.replaceVolumes !== true && lowersSize(current.spec, desired.spec);
+    const needsNodes =
+      desired.spec.rebalance === true ||
+      simulation.steps.some((step) => step.do === 'RemoveMember' && step.standIn !== true);
     return {
       outcome: outcome === 'Nothing' && reverts ? 'Changes' : outcome,
       ...simulation,
@@ -243,7 +259,7 @@ const planEdit = async (
         ...remarks,
         ...collectRemarks(simulation, etcdCluster, desired.spec, members.length),
       ],
-      notShown: [...missingIn([observed.pods, ...(removesMember ? [cordoned] : [])]), ...simulation.notShown],
+      notShown: [...missingIn([observed.pods, ...(needsNodes ? [nodes] : [])]), ...simulation.notShown],
     };
   } catch (error) {
     if (!(error instanceof RenderMismatchError)) throw error;

@@ -11,7 +11,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) =
   AddMember: (member) => `${member} joins and replicates all data from the others`,
   RemoveMember: (member) => `${member} is removed and its data is deleted`,
   ReplaceMember: (member) =>
-    `${member} is replaced: its data is in memory, so the new member replicates it from the others`,
+    `${member} is replaced: its data is deleted, and the new member replicates it from the others`,
   StopMember: (member) => `${member} stops and keeps its data`,
   StartMember: (member) => `${member} starts with its existing data`,
   GrowVolume: (member) => `the volume of ${member} is expanded while the member runs`,
@@ -22,8 +22,10 @@ const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) =
   DisableAuth: () => 'etcd disables authentication, so clients no longer need a password',
 };
 
-const stepText = ({ do: what, member = '', leads, unsure, unchecked }: SimulatedStep): string =>
-  `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${unchecked === true ? ', if its StorageClass allows that' : ''}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
+const stepText = ({ do: what, member = '', leads, unsure, unchecked, standIn }: SimulatedStep): string =>
+  standIn === true
+    ? `${member} ${what === 'AddMember' ? 'joins as a stand-in, if a node has room for it' : 'is removed, because no stand-in is needed any more'}`
+    : `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${unchecked === true ? ', if its StorageClass allows that' : ''}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
 const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterForecast): string => {
   if (resumes !== undefined) {
@@ -51,6 +53,9 @@ const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterFore
   if (steps.some((step) => step.do === 'StopMember')) {
     return `This edit pauses ${name}: all members stop, and clients are not served.`;
   }
+  const replaced = steps.filter((step) => step.do === 'ReplaceMember').length;
+  if (replaced > 0)
+    return `This edit changes ${name}. ${replaced === 1 ? 'One member is replaced' : `${replaced} members are replaced, one at a time`}.`;
   const restarts = steps.filter((step) => DISRUPTIVE_STEPS.includes(step.do)).length;
   if (restarts === 0) return `This edit changes ${name} without restarting any running member.`;
   return `This edit changes ${name}. ${restarts === 1 ? 'One member restarts' : `${restarts} members restart, one at a time`}.`;

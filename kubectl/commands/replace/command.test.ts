@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { resources } from '../../../runtime/ports/kube.ts';
 import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
 import type { Command } from '../../cli/command.ts';
 import { lead } from '../lead/command.ts';
@@ -68,11 +67,11 @@ describe('kubectl etcd replace', () => {
     harness.close();
   });
 
-  it('refuses to delete the only copy of the data', async () => {
+  it('replaces the only member with the help of a stand-in', async () => {
     const harness = await withMembers(1);
     const { code, output: printed } = await run(harness, replace, 'demo-0', () => 'demo-0');
-    assert.match(printed, /demo-0 is the only voter.*\n.*\n +kubectl scale etcdcluster demo --replicas=3/);
-    assert.deepEqual([code, harness.get(resources.etcdmembers, 'demo-0')?.metadata.deletionTimestamp], [2, undefined]);
+    assert.match(printed, /A stand-in joins first.*demo-0 was replaced/s);
+    assert.deepEqual([code, harness.quorum?.status?.voters], [0, ['demo-0']]);
     harness.close();
   });
 

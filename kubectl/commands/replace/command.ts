@@ -69,6 +69,7 @@ export const replace: Command = {
   argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
   options: [{ flags: '--yes', description: 'Skip the confirmation prompt' }],
   helpFooter: `
+If the member is serving, a stand-in joins before it leaves.
 Refuses to proceed if the remaining members could not maintain quorum.
 ${TASK_CODES_TEXT}`,
   run: task<MemberReplacement>({

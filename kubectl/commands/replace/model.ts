@@ -41,6 +41,7 @@ const findBlocker = (
   observed: ObservedCluster,
   member: EtcdMember,
   votes: Votes,
+  isServing: boolean,
   kubectl: Kubectl,
 ): Refusal | undefined => {
   const { name: cluster } = observed;
@@ -63,10 +64,11 @@ const findBlocker = (
   }
   if (restoring !== undefined) return [`${cluster} is being restored, which replaces every member.`, follow];
   if (votes.staying.length === 0) {
-    const command = kubectl(`scale etcdcluster ${cluster} --replicas=3`);
+    if (isServing) return undefined;
+    const command = kubectl(`etcd explain ${cluster}`);
     return [
-      `${name} is the only voter, so it has the only copy of the data.`,
-      { purpose: 'add members first', command },
+      `${name} is the only voter and is not serving, so no new member could replicate its data.`,
+      { purpose: 'find out what is wrong with it', command },
     ];
   }
   if (votes.serving.length < votes.needed) {
@@ -119,7 +121,10 @@ const describeQuorumMargin = ({ serving, needed }: Votes): string => {
   return `${list(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving, so quorum is maintained. Until the new member has joined, ${spare === 0 ? 'none of them' : `${spare} of them`} can fail without losing quorum.`;
 };
 
-/** The operator first removes the old member and then adds the new one. */
+const describeStandIn = (name: string, votes: Votes): string =>
+  `A stand-in joins first${votes.serving.length < votes.staying.length ? ', once all members are healthy' : ''}, so the number of voters does not drop. If there is no room for it, ${name} ${votes.staying.length === 0 ? 'keeps running.' : `leaves first: ${describeQuorumMargin(votes)}`}`;
+
+/** The operations on the member's own slot. */
 const REPLACING = new Set(['ReplaceMember', 'AddMember']);
 
 /** `member` must belong to the observed cluster. */
@@ -127,21 +132,22 @@ export const planReplacement = (observed: ObservedCluster, member: EtcdMember, k
   const name = member.metadata.name ?? '';
   const ref = memberRef(observed, name);
   // The replacement was already requested, perhaps with kubectl delete.
-  const operation = ifKnown(observed.quorum)?.status?.operation;
-  const isInProgress = operation?.target === name && REPLACING.has(operation.kind);
+  const { operation, surge } = ifKnown(observed.quorum)?.status ?? {};
+  const isMoving = surge?.member === name && surge.noRoom === undefined;
+  const isInProgress = isMoving || (operation?.target === name && REPLACING.has(operation.kind));
   if (isInProgress || member.metadata.deletionTimestamp !== undefined)
     return followReplacement(observed, name, undefined);
   const status = buildStatus(observed);
   const votes = votesWithout(status, ifKnown(observed.quorum)?.status?.voters ?? [], name);
-  const why = findBlocker(observed, member, votes, kubectl);
-  const problem = status.members?.find((one) => one.name === name)?.problem;
+  const { problem, serving = false } = status.members?.find((one) => one.name === name) ?? {};
+  const why = findBlocker(observed, member, votes, serving, kubectl);
   const rest = {
     ...omitUndefined({ others: votes.serving, incarnation: member.status?.incarnation }),
     remarks: problem === undefined ? [] : problemRemarks(name, problem),
   };
   return {
     ...(why === undefined
-      ? buildReport(ref, 'Ready', describeQuorumMargin(votes))
+      ? buildReport(ref, 'Ready', serving ? describeStandIn(name, votes) : describeQuorumMargin(votes))
       : buildReport(ref, 'Refused', ...why)),
     ...rest,
   };
@@ -158,16 +164,31 @@ export const followReplacement = (
 ): MemberReplacement => {
   const ref = memberRef(observed, name);
   const member = ifKnown(observed.members)?.find(({ metadata }) => metadata.name === name);
-  const operation = ifKnown(observed.quorum)?.status?.operation;
+  const { operation, surge, conditions } = ifKnown(observed.quorum)?.status ?? {};
   const status = buildStatus(observed);
   const { pod, phase = 'Pending', serving, problem } = status.members?.find((one) => one.name === name) ?? {};
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;
-  const isNew = !isLeaving && incarnation !== undefined && incarnation !== former;
+  const isNew = !isLeaving && incarnation !== undefined && incarnation !== (former ?? surge?.incarnation);
   const rest = omitUndefined({ incarnation });
-  if (isNew && serving === true && operation === undefined) {
+  if (isNew && serving === true && operation === undefined && surge?.member !== name) {
     const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
     return { ...buildReport(ref, 'Done', says), ...rest };
+  }
+  const stalled = conditions?.find((one) => one.type === 'Stalled' && one.status === 'True');
+  if (stalled !== undefined && isLeaving)
+    return { ...buildReport(ref, 'Running', `Waiting: ${stalled.reason}: ${stalled.message}`), ...rest };
+  const isReady = conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  if (member === undefined && observed.members.known && isReady && surge === undefined)
+    return buildReport(ref, 'Done', `${name} was replaced by a member with another name.`);
+  if (isNew && serving === true && operation?.kind === 'RemoveMember')
+    return { ...buildReport(ref, 'Running', `Removing the stand-in ${operation.target}.`), ...rest };
+  if (!isNew && surge?.member === name && member !== undefined && serving === true && operation?.target !== name) {
+    const says =
+      surge.noRoom === undefined
+        ? `Adding a stand-in while ${name} keeps serving.`
+        : `There is no room for a stand-in: ${surge.noRoom}`;
+    return { ...buildReport(ref, 'Running', says), ...rest };
   }
   const problemText = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   // The steps are not numbered, because a short one can pass between two polls.

@@ -1,6 +1,7 @@
 /** Provisions a volume before its member is added, and later hands it over to that member or deletes it. */
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
+import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { earlyVolume, placeholderPod, USED } from '../../core/pods/placeholder.ts';
 import { KubeError, resources } from '../../ports/kube.ts';
 import { createIfAbsent, DONE, deleteAll, type Outcome, patchVolume, type StepContext } from '../writes.ts';
@@ -12,7 +13,7 @@ export const provisionVolumeEarly = async (stepCtx: StepContext, step: StepOf<'M
   const incarnation = {
     namespace: observed.namespace,
     member: step.member,
-    spec: member.spec,
+    spec: joiningSpec(decision.clusterState, { name: step.member, spec: member.spec }),
     token: ctx.generateToken(),
     clusterUID: decision.clusterState.quorum?.controllerUID,
   };

@@ -1,6 +1,5 @@
 /** Executes membership changes: records the operation, calls etcd, and cleans up after a removed member. */
 import { randomUUID } from 'node:crypto';
-import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
@@ -16,17 +15,15 @@ import {
   type Outcome,
   patchQuorumStatus,
   patchVolume,
+  type QuorumChange,
   retainVolume,
   type StepContext,
   writeMemberStatus,
 } from '../writes.ts';
 import { clearRequestAnnotation } from './repair-budget.ts';
 
-const buildOperationStatus = (
-  { ctx, observed }: StepContext,
-  s: ClusterState,
-  step: BeginOperation,
-): Partial<EtcdQuorumStatus> => ({
+const buildOperationStatus = ({ ctx, observed }: StepContext, s: ClusterState, step: BeginOperation): QuorumChange => ({
+  ...step.records,
   operation: {
     id: randomUUID(),
     kind: step.kind,
@@ -42,6 +39,11 @@ const buildOperationStatus = (
 
 export const beginOperation = async (stepCtx: StepContext, step: BeginOperation): Promise<Outcome> => {
   await patchQuorumStatus(stepCtx, buildOperationStatus(stepCtx, stepCtx.decision.clusterState, step));
+  return DONE;
+};
+
+export const recordSurge = async (stepCtx: StepContext, { records }: StepOf<'RecordSurge'>): Promise<Outcome> => {
+  await patchQuorumStatus(stepCtx, records);
   return DONE;
 };
 

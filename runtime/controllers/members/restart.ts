@@ -2,6 +2,7 @@
 import { incarnationName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
+import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';
 import type { Cause } from '../../core/report/status-input.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
@@ -31,6 +32,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
   const self = { namespace: observed.namespace, member: member.name, spec: member.spec, token: placement.incarnation };
   const incarnation: Incarnation = {
     ...self,
+    spec: joiningSpec(decision.clusterState, member),
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
     config: placement.config,

@@ -8,6 +8,7 @@ import { hasSpecChanged } from './adopted-spec.ts';
 import { knownOr } from './fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from './observed.ts';
 import { type ClusterState, isHealthyVoter, isSuspended } from './state.ts';
+import { surgeSize } from './surge.ts';
 
 /** Whether this is a takeover whose old members may still exist. A cluster that bootstrapped itself never is. */
 export const mayHaveOldMembers = ({ spec, status }: ObservedQuorum): boolean =>
@@ -111,5 +112,5 @@ export const isPaused = (s: ClusterState): boolean =>
 export const desiredSize = (s: ClusterState): number => {
   if (isTakeoverRolledBack(s) || isAdopted(s)) return 0;
   const replicas = s.quorum?.spec.replicas ?? 0;
-  return replicas === 0 && hasOldMembers(s) ? s.occupied.length : replicas;
+  return replicas === 0 && hasOldMembers(s) ? s.occupied.length : replicas + surgeSize(s);
 };

@@ -48,6 +48,8 @@ export type Replacement = {
   readonly reason: Reason;
   /** Whether the member can be replaced now. */
   readonly safe: boolean;
+  /** Whether the member still serves, so that a stand-in joins before it leaves. */
+  readonly isMove?: boolean;
   /** The problem that this replacement repairs, which is counted against the repair budget. */
   readonly cause?: Reason;
   /** The step to execute instead while the repair budget does not allow the replacement. */

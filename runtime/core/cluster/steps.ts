@@ -13,6 +13,7 @@ import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Instant } from './fact.ts';
 import type { ObservedDefrag } from './observed.ts';
+import type { SurgeRecords } from './surge.ts';
 import type { CertificateRole, Trust } from './trust.ts';
 
 export type ObjectName = { readonly name: string; readonly uid: string };
@@ -121,6 +122,8 @@ export type BeginOperation = {
   readonly incarnation?: string;
   /** The problem that this change repairs. The same write counts it against the repair budget. */
   readonly cause?: Reason;
+  /** Written together with the operation. */
+  readonly records?: SurgeRecords;
 };
 
 export type Step =
@@ -221,6 +224,8 @@ export type Step =
       readonly alwaysEvictUnhealthy: boolean;
     }
   | BeginOperation
+  /** One status write with a resourceVersion precondition. The function composes the stand-in's slot from it. */
+  | { readonly do: 'RecordSurge'; readonly why: string; readonly records: SurgeRecords }
   /** Only planned if a linearizable member list lacks this peer URL. etcd rejects a retry with PeerURLExists. */
   | { readonly do: 'AddLearner'; readonly target: string; readonly peerURL: string }
   /**

@@ -10,3 +10,7 @@ export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | 
   const { storageClassName = null, resources } = volumeClaimTemplate.spec;
   return JSON.stringify([storageClassName, canonicalQuantity(resources?.requests?.storage ?? '')]);
 };
+
+/** Whether a {@link volumeRecord} names the class in the spec. False for a volume without a record. */
+export const hasRecordedClass = (record: string | undefined, { volumeClaimTemplate }: EtcdMemberSpec): boolean =>
+  record?.startsWith(`[${JSON.stringify(volumeClaimTemplate?.spec.storageClassName ?? null)},`) === true;

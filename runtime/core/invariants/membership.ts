@@ -1,7 +1,9 @@
 /** Invariants for changing etcd's member list and for stopping a member. */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { isHealthy, isPaused } from '../cluster/old-members.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
+import { hasOldMembers, isHealthy, isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
+import type { BeginOperation } from '../cluster/steps.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
 const listedMembers = (s: ClusterState): readonly EtcdMember[] =>
@@ -93,5 +95,25 @@ export const orphansOnly: Invariant = {
       if (found.answers) return `${target} still responds`;
       return found.traces.value.length === 0 ? undefined : `${found.traces.value.join(', ')} exists`;
     },
+  }),
+};
+
+const reducesRedundancy = (s: ClusterState, { kind, target, cause }: BeginOperation): string | undefined => {
+  const slot = s.occupied.find(({ member }) => member.name === target);
+  if (kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || !isHealthyVoter(slot))
+    return undefined;
+  const isUnavoidable = slot.member.deleting || slot.volume?.deleting === true || slot.volatile || slot.memory;
+  const cannotJoin = s.quorum?.status.surge?.noRoom !== undefined || hasOldMembers(s) || activeAlarms(s).length > 0;
+  if (isUnavoidable && cannotJoin) return undefined;
+  const remaining = healthyAmong(s, voterIDs(s)) - 1;
+  const wanted = s.quorum?.spec.replicas ?? 0;
+  return remaining < wanted ? `${remaining} of ${wanted} healthy voters would remain without ${target}` : undefined;
+};
+
+export const redundancyKept: Invariant = {
+  name: 'a serving member is replaced only after another has joined, unless it has to go and none can join',
+  check: forSteps({
+    BeginOperation: reducesRedundancy,
+    EndOperation: (s, { next }) => next && reducesRedundancy(s, next),
   }),
 };

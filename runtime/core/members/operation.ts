@@ -5,6 +5,7 @@ import { desiredSize, healthyOldMember, listedOldMembers } from '../cluster/old-
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { activeSurge, withoutStandIn } from '../cluster/surge.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import {
   checkMemberSpecs,
@@ -34,6 +35,7 @@ import { lockConfig, openToClients, pendingConfig } from './identity.ts';
 import { continueOldMemberRemoval } from './old-members.ts';
 import { continueOrphanRemoval } from './orphans.ts';
 import { recreatePods } from './restart.ts';
+import { canUseStandIn, isDown, isRedundant } from './stand-in.ts';
 
 /**
  * Most learners respond within this time after starting. No watch reports that, so the controller polls quickly until
@@ -52,8 +54,7 @@ const mustBeReplacedFirst = (s: ClusterState, slot: Slot): boolean => {
   if ([...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s)].some((one) => one.slot === slot && one.safe))
     return true;
   // The user has deleted the member or its volume, and the member is unhealthy.
-  const isDeletedAndUnhealthy =
-    (slot.member.deleting || isVolumeHeldByPod(slot)) && !isHealthyVoter(slot) && slot.pod?.ready !== true;
+  const isDeletedAndUnhealthy = (slot.member.deleting || isVolumeHeldByPod(slot)) && isDown(slot);
   const cannotReturn =
     entry.value === undefined || (!entry.value.isLearner && (hasLostData(slot) || isDeletedAndUnhealthy));
   return cannotReturn && hasQuorumWithout(s, entry.value?.id);
@@ -194,13 +195,22 @@ const continueRemoval = (
       kind === 'RemoveMember'
         ? s.occupied.length <= desiredSize(s)
         : operation.cause !== undefined && hasRecovered(s, slot, operation.cause);
-    if (isUnneeded || (!entry.isLearner && !hasQuorumWithout(s, entry.id))) {
+    const hasLostCover =
+      kind === 'ReplaceMember' &&
+      activeSurge(s) !== undefined &&
+      canUseStandIn(s) &&
+      slot?.serving === true &&
+      isHealthyVoter(slot) &&
+      !isRedundant(s, slot);
+    if (isUnneeded || hasLostCover || (!entry.isLearner && !hasQuorumWithout(s, entry.id))) {
       return endOperation(kind, target, 'abandoned');
     }
     if (entry.id === s.leaderID) {
+      // The stand-in comes last, because it leaves soon.
       const successor =
-        s.occupied.find((other) => other.memberID !== entry.id && isHealthyVoter(other))?.memberID ??
-        listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
+        [...withoutStandIn(s).occupied, ...s.occupied].find(
+          (other) => other.memberID !== entry.id && isHealthyVoter(other),
+        )?.memberID ?? listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
       if (successor !== undefined) return { do: 'MoveLeader', from: entry.id, to: successor };
     }
     return { do: 'RemoveMember', target, memberID: entry.id };

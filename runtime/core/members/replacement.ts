@@ -6,6 +6,8 @@ import { desiredSize } from '../cluster/old-members.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
+import { activeSurge, findStandIn, type SurgeRecords } from '../cluster/surge.ts';
+import { placementRank } from '../placement/rank.ts';
 import {
   checkMemberSpecs,
   checkOldMemberVersions,
@@ -24,6 +26,7 @@ import { damagedVoters } from '../repair/damaged-data.ts';
 import { votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { nextVolume } from './early-volume.ts';
 import { waitForFirstSnapshot } from './first-snapshot.ts';
+import { isDown, leaderLast, moveMember, reportNoRoom } from './stand-in.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
 export const deleteLeftovers: Rule<Listed> = {
@@ -42,15 +45,11 @@ export const deleteLeftovers: Rule<Listed> = {
 const replacements = (s: ClusterState): readonly Replacement[] => {
   const lost: Replacement[] = [];
   const deleted: Replacement[] = [];
-  const complete = s.occupied.length >= (s.quorum?.spec.replicas ?? 0);
-  for (const slot of s.occupied) {
+  for (const slot of leaderLast(s, s.occupied)) {
     const { entry, member, memory } = slot;
     if (!entry.known) continue;
     const safe = hasQuorumWithout(s, entry.value?.id);
-    // The user may have deleted several members. Do not replace a healthy one while another is missing, because each
-    // replacement would leave fewer copies of the data. An unresponsive member counts as unhealthy only if its Pod is
-    // also unready.
-    const inTurn = complete || (!isHealthyVoter(slot) && slot.pod?.ready !== true);
+    const isMove = !isDown(slot);
     if (entry.value === undefined) {
       lost.push({ slot, why: 'etcd no longer lists it', reason: 'ReplacementHeld', safe });
     } else if (entry.value.isLearner) {
@@ -62,9 +61,9 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
           : { slot, why: 'its volume is gone', reason: 'VolumeLost', safe },
       );
     } else if (member.deleting) {
-      deleted.push({ slot, why: 'its EtcdMember was deleted', reason: 'ReplacementHeld', safe: safe && inTurn });
+      deleted.push({ slot, why: 'its EtcdMember was deleted', reason: 'ReplacementHeld', safe, isMove });
     } else if (isVolumeHeldByPod(slot)) {
-      deleted.push({ slot, why: 'its volume is being deleted', reason: 'VolumeLost', safe: safe && inTurn });
+      deleted.push({ slot, why: 'its volume is being deleted', reason: 'VolumeLost', safe, isMove });
     }
   }
   return [...lost, ...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s), ...deleted];
@@ -72,7 +71,8 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
 
 export const replaceMember: Rule<Listed> = {
   evaluate: (s) => {
-    const next = replacements(s).find(({ safe }) => safe);
+    const all = replacements(s);
+    const next = all.find(({ safe, isMove }) => safe && isMove !== true) ?? all.find(({ isMove }) => isMove);
     if (next === undefined) return undefined;
     // When a namespace or EtcdCluster is deleted, Pods may terminate before the EtcdMembers get a deletion timestamp,
     // so rule that out before acting on a missing Pod or volume.
@@ -85,6 +85,7 @@ export const replaceMember: Rule<Listed> = {
       return wait('Replacing', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
     }
     const { slot, why, cause } = next;
+    if (next.isMove === true) return moveMember(s, { slot, purpose: 'Deletion', why });
     return {
       do: 'BeginOperation',
       kind: 'ReplaceMember',
@@ -96,7 +97,7 @@ export const replaceMember: Rule<Listed> = {
 };
 
 /**
- * Reports why a member is not replaced. Follows `scale`, because a sole member can be replaced once there is a second.
+ * Reports why a member is not replaced. Follows `scale`, which adds the stand-in that a serving member waits for.
  */
 export const replacementBlocked: Rule<Listed> = {
   about: 'BlockedReplacement',
@@ -105,7 +106,11 @@ export const replacementBlocked: Rule<Listed> = {
     const [first] = replacements(s);
     if (first === undefined) return undefined;
     if (first.holdStep !== undefined) return first.holdStep;
-    const { slot, why, reason } = first;
+    const { slot, why, reason, safe, isMove } = first;
+    const noRoom = isMove === true ? reportNoRoom(s) : undefined;
+    if (noRoom !== undefined) return noRoom;
+    if (safe)
+      return wait(reason, `${slot.member.name} will be replaced (${why}) once all members are healthy`, RETRY_MS);
     return wait(
       reason,
       s.occupied.length === 1
@@ -116,12 +121,21 @@ export const replacementBlocked: Rule<Listed> = {
   },
 };
 
-/** The removal order when scaling down, lowest first. */
-const removalRank = (s: ClusterState, slot: Slot): number => {
-  if (isLeader(s, slot)) return 4;
-  if (!isHealthyVoter(slot)) return slot.entry.known && slot.entry.value?.isLearner === true ? 1 : 0;
-  // A drain is about to evict this member anyway, so removing it avoids a second disruption.
-  return isCordoned(slot) ? 2 : 3;
+/** Members that do not vote leave first, wherever they run. */
+const healthRank = (s: ClusterState, slot: Slot): number => {
+  if (isHealthyVoter(slot) || isLeader(s, slot)) return 2;
+  return slot.entry.known && slot.entry.value?.isLearner === true ? 1 : 0;
+};
+
+/** A drain is about to evict a member on a cordoned node anyway, so removing it avoids a second disruption. */
+const disruptionRank = (s: ClusterState, slot: Slot): number => (isLeader(s, slot) ? 2 : isCordoned(slot) ? 0 : 1);
+
+/** The first member that joins beyond `replicas` is the stand-in. */
+const standInRecord = (s: Listed, { member }: Slot): SurgeRecords | undefined => {
+  const surge = activeSurge(s);
+  return surge !== undefined && findStandIn(s) === undefined && s.occupied.length === s.quorum.spec.replicas
+    ? { surge: { ...surge, standIn: member.name } }
+    : undefined;
 };
 
 export const scale: Rule<Listed> = {
@@ -130,7 +144,11 @@ export const scale: Rule<Listed> = {
     const want = desiredSize(s);
     if (occupied.length > want) {
       const [leaving] = occupied.toSorted(
-        (a, b) => removalRank(s, a) - removalRank(s, b) || b.member.ordinal - a.member.ordinal,
+        (a, b) =>
+          healthRank(s, a) - healthRank(s, b) ||
+          placementRank(s, a, want) - placementRank(s, b, want) ||
+          disruptionRank(s, a) - disruptionRank(s, b) ||
+          b.member.ordinal - a.member.ordinal,
       );
       if (leaving === undefined) return undefined;
       if (!hasQuorumWithout(s, leaving.memberID)) {
@@ -153,6 +171,7 @@ export const scale: Rule<Listed> = {
       if (unhealthy.length > 0) return waitForVoters('a member will be added', unhealthy);
       const free = freeSlot(s);
       if (free === undefined) return wait('Creating', 'waiting for Crossplane to create the next EtcdMember', RETRY_MS);
+      const records = standInRecord(s, free);
       return (
         checkMemberSpecs([free]) ??
         checkOldMemberVersions(s, free) ??
@@ -161,8 +180,11 @@ export const scale: Rule<Listed> = {
           do: 'BeginOperation',
           kind: 'AddMember',
           target: free.member.name,
-          why: `the cluster has ${occupied.length} of ${want} desired members`,
-          ...omitUndefined({ incarnation: nextVolume(s)?.incarnation }),
+          why:
+            records?.surge === undefined
+              ? `the cluster has ${occupied.length} of ${want} desired members`
+              : `it stands in while ${records.surge.member} is replaced`,
+          ...omitUndefined({ incarnation: nextVolume(s)?.incarnation, records }),
         }
       );
     }

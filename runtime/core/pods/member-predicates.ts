@@ -12,6 +12,7 @@ import { isHealthy, listedOldMembers, oldMemberStatuses } from '../cluster/old-m
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
+import { surgeSize } from '../cluster/surge.ts';
 import { etcdMinor, optionProblems } from './etcd-config.ts';
 import type { MemberConfig } from './member-config.ts';
 
@@ -174,7 +175,7 @@ export const isUnwanted = (s: ClusterState, { member }: Slot): boolean =>
   s.clusterID !== undefined &&
   s.quorum !== undefined &&
   s.quorum.status.operation === undefined &&
-  s.occupied.length >= s.quorum.spec.replicas &&
+  s.occupied.length >= s.quorum.spec.replicas + surgeSize(s) &&
   !member.deleting &&
   [...member.pods, ...member.volumes].every(({ deleting }) => deleting);
 

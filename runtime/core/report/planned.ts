@@ -7,6 +7,7 @@ import type { Instant } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../cluster/old-members.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
+import { activeSurge } from '../cluster/surge.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
@@ -82,7 +83,12 @@ export const mayGetNewNode = (s: ClusterState, pod: ObservedPod | undefined): bo
 /** Whether members are being added to make up for ones that the cluster has lost, rather than to scale it up. */
 const isRegainingMembers = ({ quorum }: ClusterState): boolean =>
   (quorum?.status.pastChanges ?? [])
-    .filter(({ outcome }) => outcome !== 'abandoned')
+    .filter(({ kind, target, outcome }, at, all) => {
+      // Emptying the slot of a learner that never joined loses no member.
+      const before = all[at - 1];
+      const neverJoined = before?.kind === 'AddMember' && before.outcome === 'abandoned' && before.target === target;
+      return outcome !== 'abandoned' && !(kind === 'ReplaceMember' && neverJoined);
+    })
     .reduce((lost, { kind }) => {
       if (kind === 'AddMember') return Math.max(0, lost - 1);
       if (kind === 'ReplaceMember' || kind === 'RemoveOrphan') return lost + 1;
@@ -148,7 +154,7 @@ const phaseOfCurrentChange = (s: ClusterState): Phase => {
   const isReplacing = operation !== undefined || missing > 0;
   if (s.occupied.some((slot) => needsRestart(s, slot))) return 'Updating';
   if (before === 'Updating' && s.quorum?.spec.medium === 'Memory' && isReplacing) return 'Updating';
-  if (isJoining) return 'Growing';
+  if (isJoining || activeSurge(s) !== undefined) return 'Growing';
   return operation?.kind === 'RemoveMember' || missing < 0 ? 'Shrinking' : 'Running';
 };
 

@@ -7,6 +7,7 @@ import type { ObservedQuorum } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { activeSurge, findStandIn } from '../cluster/surge.ts';
 import type { Decision } from '../plan.ts';
 import { type MemberReport, memberReport } from './member-report.ts';
 import { countServing, oldMemberProblem } from './old-members.ts';
@@ -51,10 +52,11 @@ const isNewVoter = (s: ClusterState, { member, identity, pod }: Slot): boolean =
   (member.status.phase === undefined ||
     ['Pending', 'Removed', 'Provisioning', 'Learner'].includes(member.status.phase));
 
-/** Whether the member is joining or leaving because of scaling, in which case it is not expected to serve. */
+/** Whether the member is joining or leaving because of scaling or a move, in which case it is not expected to serve. */
 const isJoiningOrLeaving = (s: ClusterState, slot: Slot): boolean => {
   const { kind, target } = s.quorum?.status.operation ?? {};
-  const isTarget = (kind === 'AddMember' || kind === 'RemoveMember') && target === slot.member.name;
+  const isMoving = kind === 'ReplaceMember' && activeSurge(s)?.member === target && findStandIn(s)?.serving === true;
+  const isTarget = (kind === 'AddMember' || kind === 'RemoveMember' || isMoving) && target === slot.member.name;
   return isTarget || isNewVoter(s, slot);
 };
 

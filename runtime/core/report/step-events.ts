@@ -125,6 +125,14 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         reason: 'Adopting',
         message: 'the reapplied EtcdCluster is adopting the running cluster',
       };
+    case 'RecordSurge':
+      return step.records.surge === undefined
+        ? undefined
+        : {
+            type: step.records.surge.noRoom === undefined ? 'Normal' : 'Warning',
+            reason: 'Replacing',
+            message: step.why,
+          };
     case 'BeginOperation':
       return {
         type: 'Normal',

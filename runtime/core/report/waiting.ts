@@ -12,11 +12,13 @@ import {
   oldMemberStatuses,
 } from '../cluster/old-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
+import { volumesToReplace } from '../updates/volume-replacement.ts';
 import { oldMemberProblem } from './old-members.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
@@ -71,6 +73,28 @@ const takeoverProgress = (input: StatusInput): Cause | undefined => {
   };
 };
 
+/** A message suffix that explains why members are replaced without a stand-in. */
+const describeFallback = (s: ClusterState): string => {
+  const surge = s.quorum?.status.surge;
+  return surge?.noRoom !== undefined && mayRemoveFirst(s, surge)
+    ? `; each member leaves before its successor joins, because there is no room for a stand-in: ${surge.noRoom}`
+    : '';
+};
+
+const moveProgress = (input: StatusInput): Cause | undefined => {
+  const { s } = input;
+  const surge = activeSurge(s);
+  const fallback = describeFallback(s);
+  if (fallback !== '') return { reason: 'Replacing', message: `replacing members${fallback}` };
+  if (surge === undefined) return undefined;
+  const what = surge.purpose === 'Volume' ? 'the volumes are' : `${surge.member} is`;
+  return {
+    reason: 'Replacing',
+    message: `${what} being replaced, with a stand-in as an extra member${describeSlowJoin(input)}`,
+    details: { members: [surge.member] },
+  };
+};
+
 /**
  * The message stays constant during scaling, because every condition change counts against Crossplane's circuit-breaker
  * budget (see docs/design/architecture.md#circuit-breaker-and-write-budget). Other status fields show the member count
@@ -86,6 +110,8 @@ const membershipChangeProgress = (input: StatusInput): Cause | undefined => {
     const message = `etcd still lists ${target}, which no longer exists; removing it from the member list`;
     return { reason: 'MemberListOrphan', message };
   }
+  const move = moveProgress(input);
+  if (move !== undefined) return move;
   if (kind === 'ReplaceMember')
     return {
       reason: 'Replacing',
@@ -133,7 +159,7 @@ const countOutdated = ({ quorum, occupied }: ClusterState): number =>
  * restarting member, the recorded version shows what it ran before.
  */
 const rolloutProgress = (s: ClusterState): Cause => {
-  const { occupied, quorum } = s;
+  const { occupied, quorum } = withoutStandIn(s);
   if (countOutdated(s) === 0) {
     const change = currentCaRotation(s);
     if (change !== undefined) return { reason: 'CaChanging', message: describeCaRotation(change) };
@@ -147,10 +173,12 @@ const rolloutProgress = (s: ClusterState): Cause => {
   const runningVersion = ({ pod, serving, member }: Slot): string | undefined =>
     serving && pod?.etcd.known === true ? pod.etcd.value.version : member.status.version;
   const isUpgrade = occupied.some((slot) => runningVersion(slot) !== undefined && runningVersion(slot) !== version);
+  // In-memory members leave and join during their rollout.
+  const size = quorum?.spec.medium === 'Memory' ? quorum.spec.replicas : occupied.length;
   const what = isUpgrade ? `etcd ${version}` : 'the current spec';
   return {
     reason: 'RollingOut',
-    message: `${occupied.filter(isDone).length} of ${occupied.length} members run ${what}`,
+    message: `${Math.min(size, occupied.filter(isDone).length)} of ${size} members run ${what}${describeFallback(s)}`,
   };
 };
 
@@ -239,6 +267,8 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&
+    moveProgress(input) === undefined &&
+    volumesToReplace(s).length === 0 &&
     takeoverProgress(input) === undefined &&
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;

@@ -1,13 +1,13 @@
 /** The rules that apply spec changes to members. */
 
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
+import { moveMember, reportNoRoom } from '../members/stand-in.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
-import { hasQuorumWithout, isRefused, isVolumeHeldByPod, refusalOf } from '../pods/member-predicates.ts';
-import { needsRolloutToServe } from '../pods/outdated.ts';
+import { isRefused, isVolumeHeldByPod, refusalOf } from '../pods/member-predicates.ts';
+import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import {
   deleteStoppedOutdatedPods,
@@ -18,6 +18,7 @@ import {
   nextToRoll,
   rolloutRefusal,
 } from './rollout.ts';
+import { volumeShortfall } from './volume-replacement.ts';
 
 /** If a spec change has stopped a member, the next change repairs it without waiting for the kubelet's back-off. */
 export const remakeOutdatedPods: Rule<Bootstrapped> = { evaluate: deleteStoppedOutdatedPods };
@@ -48,6 +49,8 @@ export const rollOut: Rule<Listed> = {
     if (!s.occupied.every((slot) => slot.serving || needsRolloutToServe(slot))) return undefined;
     const slot = nextToRoll(s);
     if (slot?.pod === undefined) return undefined;
+    // The lower quota that comes with smaller volumes would make etcd reject all writes. moveMembers reports this.
+    if (isOutdated(slot) && volumeShortfall(s) !== undefined) return undefined;
     const refusal = rolloutRefusal(s);
     if (refusal !== undefined) return { do: 'AskHuman', reason: 'UpgradeRefused', message: refusal };
     const { name, spec } = slot.member;
@@ -72,20 +75,17 @@ export const rollOut: Rule<Listed> = {
       const pod = named(slot.pod);
       return transferLeadership(s, slot, pod) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [pod] };
     }
-    if (s.occupied.length === 1 || !hasQuorumWithout(s, slot.memberID)) {
-      return {
+    const why = 'its settings changed and its data would not survive a restart';
+    // The only copy of the data does not move to another medium by itself.
+    const isHeld = s.occupied.length === 1 && slot.memory !== slot.volatile;
+    return (
+      (isHeld ? undefined : moveMember(s, { slot, purpose: 'Rollout', why })) ??
+      reportNoRoom(s) ?? {
         do: 'AskHuman',
         reason: 'RolloutHeld',
         message: `${name} keeps its data in memory, so a restart would lose data or quorum: raise replicas to 3 first`,
-      };
-    }
-    return {
-      do: 'BeginOperation',
-      kind: 'ReplaceMember',
-      target: name,
-      why: 'its settings changed and its data would not survive a restart',
-      ...omitUndefined({ memberID: slot.memberID }),
-    };
+      }
+    );
   },
 };
 

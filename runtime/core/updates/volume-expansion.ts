@@ -1,8 +1,10 @@
 /** Expands member volumes and tracks each expansion until the volume has actually reached the new size. */
 import { compare } from '../../../api/quantity.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { needsNewVolume } from './volume-replacement.ts';
 
 /** Cloud disks grow within a minute or two, and the kubelet then resizes the file system at its next sync. */
 const EXPANSION_TIMEOUT_MS = 300_000;
@@ -17,6 +19,8 @@ const targetSizeIfSmaller = ({ member, volume }: Slot, actual: string | undefine
 
 export const volumesToGrow = (s: ClusterState): Step | undefined => {
   const volumes = s.occupied.flatMap((slot) => {
+    // Its class may not allow expansion. Only a member that is down or out of space cannot wait for its new volume.
+    if (needsNewVolume(s, slot) && slot.serving && activeAlarms(s).length === 0) return [];
     const size = targetSizeIfSmaller(slot, slot.volume?.requested);
     return size === undefined || slot.volume === undefined ? [] : [{ ...named(slot.volume), size }];
   });
@@ -60,9 +64,10 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
 
 export const waitForVolumes: Rule<Listed> = {
   evaluate: (s) => {
-    const [failure] = s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []);
+    const staying = s.occupied.filter((slot) => !needsNewVolume(s, slot));
+    const [failure] = staying.flatMap((slot) => expansionFailure(s, slot) ?? []);
     if (failure !== undefined) return { do: 'AskHuman', reason: 'VolumeNotGrown', message: failure };
-    const first = s.occupied.find(isExpanding);
+    const first = staying.find(isExpanding);
     if (first === undefined) return undefined;
     return wait('VolumeGrowing', `the volumes are being expanded to ${first.volume?.requested}`, RECHECK_MS);
   },

@@ -25,7 +25,7 @@ import {
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { forecast, restartsIn } from '../forecast.ts';
 import { recordHistory } from '../history.ts';
-import { assertSingleCluster, fetchMemberList, leaderAndFollower, reachable } from '../identity.ts';
+import { assertSingleCluster, fetchMemberList, leaderAndFollower, reachable, watchMembership } from '../identity.ts';
 import { allKinds, inNamespace, onSameCluster } from '../namespace.ts';
 import { variant } from '../variants.ts';
 
@@ -64,14 +64,20 @@ describe('a running cluster', () => {
           const old = (await podOf(ns, follower)).metadata.name;
           const { uid } = (await getMember(ns, follower)).metadata;
           await using writes = await writer(ns, 'demo');
+          await using membership = watchMembership(ns, 'demo');
 
           await ns.kubectl(['delete', 'etcdmember', follower, '--wait=false']);
-          await eventually('the EtcdMember is recreated', async () => {
-            if ((await getMember(ns, follower)).metadata.uid === uid) notYet('still the old EtcdMember');
-          });
+          await eventually(
+            'the EtcdMember is recreated',
+            async () => {
+              if ((await getMember(ns, follower)).metadata.uid === uid) notYet('still the old EtcdMember');
+            },
+            { deadlineMs: 90_000 },
+          );
           await ready(ns, 'demo', { deadlineMs: 120_000 });
           const after = await assertSingleCluster(ns, 'demo', 3);
           assert.equal(after.clusterID, before.clusterID);
+          assert.equal(membership.minVoters(), 3, 'a stand-in joins first');
           assert.ok(!after.members.has(old), 'the new member has a new name');
           assert.ok(
             ![...after.members.values()].includes(before.members.get(old) ?? ''),

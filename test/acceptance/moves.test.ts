@@ -1,0 +1,86 @@
+/** Moves the cluster of examples/replace-volumes.yaml to smaller volumes of another class while a client writes. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import { LABELS, ROLE_VOTER } from '../../api/names.ts';
+import { secondsSince } from '../../scripts/lib/progress.ts';
+import { provisioner } from '../cluster/layout.ts';
+import { watchBreaker } from '../e2e/api-usage.ts';
+import { writer } from '../e2e/client.ts';
+import { edit, podsOf, ready, volumesOf } from '../e2e/etcd-cluster.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { recordHistory } from '../e2e/history.ts';
+import { assertSingleCluster, watchMembership } from '../e2e/identity.ts';
+import { allKinds, inNamespace } from '../e2e/namespace.ts';
+
+const example: EtcdCluster = parse(
+  readFileSync(join(import.meta.dirname, '../../examples/replace-volumes.yaml'), 'utf8'),
+);
+
+for (const replicas of [1, 3]) {
+  test(
+    `a cluster of ${replicas} changes its storage class and never has fewer healthy voters`,
+    inNamespace('moves', async (ns, t) => {
+      const storageClassName = ns.namespace;
+      const storageClass = {
+        apiVersion: 'storage.k8s.io/v1',
+        kind: 'StorageClass',
+        metadata: { name: storageClassName },
+        provisioner,
+        volumeBindingMode: 'WaitForFirstConsumer',
+      };
+      await ns.apply(storageClass);
+      t.after(() => ns.kubectl(['delete', 'storageclass', storageClassName]));
+      const cluster = { ...example, spec: { ...example.spec, replicas } };
+      await ns.apply(cluster);
+      await ready(ns, 'demo');
+      const before = await assertSingleCluster(ns, 'demo', replicas);
+      const names = async () =>
+        (await podsOf(ns, 'demo')).map(({ metadata }) => metadata.labels?.[LABELS.member]).toSorted();
+      const namesBefore = await names();
+      await assert.rejects(
+        edit(ns, 'demo', { storage: { storageClassName, replaceVolumes: false } }),
+        /set spec.storage.replaceVolumes/,
+      );
+
+      const healthy = new Set(before.members.keys());
+      let fewest = healthy.size;
+      await using _pods = await recordHistory(ns.kube, allKinds.pods, ns, ({ type, object: { metadata, status } }) => {
+        const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+        const isVoter =
+          type !== 'DELETED' &&
+          metadata.deletionTimestamp === undefined &&
+          metadata.labels?.[LABELS.role] === ROLE_VOTER;
+        if (isReady && isVoter) healthy.add(metadata.name);
+        else healthy.delete(metadata.name);
+        fewest = Math.min(fewest, healthy.size);
+      });
+      await using membership = watchMembership(ns, 'demo');
+      await using breaker = await watchBreaker(ns);
+      await using writes = await writer(ns, 'demo', 20, 500);
+      const began = performance.now();
+      await edit(ns, 'demo', { storage: { storageClassName, size: '1Gi' } });
+      await ready(ns, 'demo', { deadlineMs: 300_000 });
+      const took = secondsSince(began);
+      assert.ok(![...before.members.keys()].some((name) => healthy.has(name)), 'Ready means that all have moved');
+      await eventually('only the new volumes are left', async () =>
+        assert.deepEqual(
+          (await volumesOf(ns, 'demo')).map(({ spec }) => [spec?.storageClassName, spec?.resources?.requests?.storage]),
+          Array(replicas).fill([storageClassName, '1Gi']),
+        ),
+      );
+      const written = await writes.stop();
+      t.diagnostic(
+        `${took}; at least ${fewest} ready Pods and ${membership.minVoters()} voters; ${breaker.least()} breaker tokens left; ${JSON.stringify(written)}`,
+      );
+      assert.deepEqual([fewest, membership.minVoters()], [replicas, replicas]);
+      assert.deepEqual(written.lost, []);
+      assert.equal((await assertSingleCluster(ns, 'demo', replicas)).clusterID, before.clusterID);
+      assert.deepEqual(await names(), namesBefore);
+      assert.equal(new Set((await podsOf(ns, 'demo')).map(({ spec }) => spec?.nodeName)).size, replicas);
+    }),
+  );
+}
