@@ -18,6 +18,10 @@ const isEmpty = (value: unknown): boolean =>
   value === '' ||
   (typeof value === 'object' && Object.values(value).every(isEmpty));
 
+/** In these maps a key counts even with an empty value, as in `node-role.kubernetes.io/control-plane: ""`. */
+const hasLabels = (path: string, value: unknown): boolean =>
+  /\.(?:nodeSelector|labels|annotations)$/.test(path) && isRecord(value) && Object.values(value).some(isString);
+
 /** A copy without null fields, which the API server treats as unset. */
 export const withoutNulls = <T>(value: T): T => {
   if (isList(value)) return value.map(withoutNulls) as T;
@@ -65,7 +69,7 @@ export const trackFields = (manifest: unknown): Fields => {
     take: (path, is) => {
       requested.set(path, is);
       const value = valueAt(path);
-      if (isEmpty(value) || !is(value)) return undefined;
+      if ((isEmpty(value) && !hasLabels(path, value)) || !is(value)) return undefined;
       taken.add(path);
       return value;
     },

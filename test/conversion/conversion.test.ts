@@ -64,6 +64,12 @@ describe('kubectl etcd convert', () => {
     });
   }
 
+  test('keeps a node selector whose only value is empty', () => {
+    const spec = { podTemplate: { spec: { nodeSelector: { 'control-plane': '' } } } };
+    const old = { apiVersion: 'etcd.aenix.io/v1alpha1', kind: 'EtcdCluster', metadata: { name: 'a' }, spec };
+    assert.partialDeepStrictEqual(convertDocuments([old], '-new').manifests, [{ spec: spec.podTemplate.spec }]);
+  });
+
   test('truncates long names so that the operator accepts them', async () => {
     const name = 'a'.repeat(60);
     const { manifests } = convertDocuments(
