@@ -1,8 +1,9 @@
 /** The command table, the global flags and argument parsing. */
 
-import { CommanderError, InvalidArgumentError, Option, Command as Parser } from 'commander';
+import { CommanderError, Option, Command as Parser } from 'commander';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import type { Command, CommandArgs, Output } from './cli/command.ts';
+import { parseDuration } from './cli/duration.ts';
 import { certs } from './commands/certs/command.ts';
 import { check } from './commands/check/command.ts';
 import { convert } from './commands/convert/command.ts';
@@ -13,6 +14,7 @@ import { history } from './commands/history/command.ts';
 import { lead } from './commands/lead/command.ts';
 import { logs } from './commands/logs/command.ts';
 import { manifests } from './commands/manifests/command.ts';
+import { migrate } from './commands/migrate/command.ts';
 import { plan } from './commands/plan/command.ts';
 import { policy } from './commands/policy/command.ts';
 import { recover } from './commands/recover/command.ts';
@@ -53,6 +55,7 @@ export const COMMANDS: readonly Command[] = [
   ctl,
   check,
   report,
+  migrate,
   convert,
   manifests,
   version,
@@ -62,20 +65,6 @@ export const COMMANDS: readonly Command[] = [
 const GROUPS: Readonly<Record<string, string>> = { snapshot: 'List, take, test and download snapshots' };
 
 export type Flags = AccessFlags & { readonly output: Output; readonly requestTimeout?: number | undefined };
-
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-/** kubectl treats a timeout of 0 as unlimited. Every call here needs a deadline, so 0 means one day. */
-const MAX_DURATION_MS = 86_400_000;
-
-/** Parses a duration as kubectl does: `10s`, `1m30s` or a number of seconds. */
-export const parseDuration = (text: string): number => {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|$)/g)];
-  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
-    throw new InvalidArgumentError('Expected a duration such as 10s or 1m.');
-  }
-  const sum = parts.reduce((total, [, count, unit]) => total + Number(count) * (UNITS[unit || 's'] ?? 0), 0);
-  return sum === 0 ? MAX_DURATION_MS : Math.min(sum, MAX_DURATION_MS);
-};
 
 const withFlags = (parser: Parser): Parser =>
   parser

@@ -32,6 +32,7 @@ test('the npm package is reproducible and installs both executables', async () =
   const program = (name: string): string => join(directory, 'bin', name);
   const version = await run([program('kubectl-etcd'), 'version', '--client'], { env });
   assert.equal(version, `kubectl-etcd  v${manifest.version}\n`);
+  assert.equal(await run([program('etcd-migrate'), 'version'], { env }), version);
   assert.match(await run([program('kubectl_complete-etcd'), 'stat'], { env }), /^status\t/);
 });
 
@@ -42,6 +43,7 @@ test('"npm run plugin" installs a plugin that needs neither the Node.js in the P
   await run([process.execPath, join(import.meta.dirname, 'plugin.ts'), '--to', bin]);
   const asUser = { env: { PATH: [bin, outdated, '/usr/bin', '/bin'].join(delimiter) }, cwd: directory };
   assert.equal(await run(['kubectl-etcd', 'version', '--client'], asUser), `kubectl-etcd  v${manifest.version}\n`);
+  assert.match(await run(['etcd-migrate', '--help'], asUser), /^Usage: kubectl etcd migrate/);
   assert.match(await run(['kubectl_complete-etcd', 'stat'], asUser), /^status\t/);
   for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
 });

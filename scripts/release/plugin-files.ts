@@ -12,7 +12,7 @@ import { type ArchivedFile, type ArchivedFiles, filesBelow, tarGz } from './arch
 import { root } from './bundle.ts';
 import { project, release } from './names.ts';
 import { nodeBinary, nodeLicense, nodePackages, type System } from './node-binaries.ts';
-import { bundled, bundlePlugin, completerName, launcher, pluginEngines, pluginName } from './plugin.ts';
+import { bundled, bundlePlugin, completerName, launcher, migratorName, pluginEngines, pluginName } from './plugin.ts';
 
 const description = 'Explains the state of etcd clusters and helps to repair them';
 
@@ -29,7 +29,7 @@ async function inScratch<T>(work: (directory: string) => Promise<T>): Promise<T>
 const scripts = (): Promise<ArchivedFiles> =>
   inScratch(async (directory) => {
     await bundlePlugin(directory);
-    const isProgram = (name: string): boolean => name === pluginName || name === completerName;
+    const isProgram = (name: string): boolean => [pluginName, completerName, migratorName].includes(name);
     return Object.fromEntries(
       [...(await filesBelow(directory))].map(([name, content]) => [name, { content, isProgram: isProgram(name) }]),
     );
@@ -46,7 +46,7 @@ export async function npmPackage(): Promise<Buffer> {
     repository: `git+${project}.git`,
     license: manifest.license,
     engines: pluginEngines,
-    bin: { [pluginName]: pluginName, [completerName]: completerName },
+    bin: { [pluginName]: pluginName, [completerName]: completerName, [migratorName]: migratorName },
   };
   const files: ArchivedFiles = {
     'package.json': { content: `${JSON.stringify(about, undefined, 2)}\n` },
@@ -124,16 +124,27 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     'LICENSE.node': { content: await nodeLicense() },
   };
   if (system.startsWith('windows/')) {
-    return { [`${pluginName}.exe`]: program(await singleExecutable(system)), ...licenses };
+    return {
+      [`${pluginName}.exe`]: program(await singleExecutable(system)),
+      [`${migratorName}.cmd`]: program(`@"%~dp0${pluginName}.exe" migrate %*\r\n`),
+      ...licenses,
+    };
   }
-  const { [pluginName]: script, [completerName]: completer, ...others } = await scripts();
-  if (script === undefined || completer === undefined) throw new Error('the bundle lacks an executable');
+  const { [pluginName]: script, [completerName]: completer, [migratorName]: migrator, ...others } = await scripts();
+  if (script === undefined || completer === undefined || migrator === undefined)
+    throw new Error('the bundle lacks an executable');
   if (!system.startsWith('darwin/')) {
-    return { [pluginName]: program(await singleExecutable(system)), [completerName]: completer, ...licenses };
+    return {
+      [pluginName]: program(await singleExecutable(system)),
+      [completerName]: completer,
+      [migratorName]: migrator,
+      ...licenses,
+    };
   }
   return {
     [pluginName]: program(launcher('node')),
     [completerName]: completer,
+    [migratorName]: migrator,
     [`${pluginName}.cjs`]: { content: script.content },
     ...others,
     node: program(await readFile(await nodeBinary(system))),

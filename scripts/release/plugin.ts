@@ -21,6 +21,14 @@ const completer = `#!/bin/sh
 exec "$(dirname "$0")/${pluginName}" __complete "$@" 2>/dev/null
 `;
 
+/** `kubectl etcd migrate` under the name of cozystack/etcd-operator's tool, which also has a `version` command. */
+export const migratorName = 'etcd-migrate';
+const migrator = `#!/bin/sh
+plugin="$(dirname "$(readlink -f "$0")")/${pluginName}"
+[ "$*" = version ] && exec "$plugin" version --client
+exec "$plugin" migrate "$@"
+`;
+
 /**
  * Node.js supports reaching the API server through a proxy from this version on. Without the check, older versions
  * would fail later with an obscure error.
@@ -96,6 +104,7 @@ export async function bundlePlugin(directory: string): Promise<string> {
     await chmod(scratch, 0o755);
     await rename(scratch, file);
     await writeFile(join(directory, completerName), completer, { mode: 0o755 });
+    await writeFile(join(directory, migratorName), migrator, { mode: 0o755 });
   } finally {
     await rm(scratch, { force: true });
   }

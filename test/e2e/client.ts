@@ -203,13 +203,17 @@ export type Writer = AsyncDisposable & {
 export type ReadyEndpoints = AsyncDisposable & { members(): readonly { name: string; ip: string }[] };
 
 /** Tracks the client Service's ready endpoints, to which kube-proxy would route a client. */
-export const watchReadyEndpoints = async (ns: TestNamespace, name: string): Promise<ReadyEndpoints> => {
+export const watchReadyEndpoints = async (
+  ns: TestNamespace,
+  name: string,
+  service: string = clientServiceName(name),
+): Promise<ReadyEndpoints> => {
   let open: { name: string; ip: string }[] = [];
   const endpoints = new Map<string, { name: string; ip: string }[]>();
   const slices = await recordHistory(
     ns.kube,
     allKinds.endpointslices,
-    { namespace: ns.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
+    { namespace: ns.namespace, labelSelector: `kubernetes.io/service-name=${service}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).flatMap(({ conditions, targetRef, addresses }) => {
         const [ip] = addresses;

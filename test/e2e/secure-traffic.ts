@@ -45,6 +45,8 @@ export type SecureOptions = {
   readonly timeoutMs?: number;
   /** The timeout for one attempt. */
   readonly tryMs?: number;
+  /** Defaults to the cluster's client Service. */
+  readonly service?: string | undefined;
 };
 
 const READ_BACK_MS = 20_000;
@@ -62,9 +64,9 @@ const serviceHost = (ns: TestNamespace, cluster: string): string => `${clientSer
 export const secureTraffic = async (
   ns: TestNamespace,
   cluster: string,
-  { transports, everyMs, fresh, prefix, timeoutMs = 5_000, tryMs = 2_000 }: SecureOptions,
+  { transports, everyMs, fresh, prefix, timeoutMs = 5_000, tryMs = 2_000, service }: SecureOptions,
 ): Promise<SecureTraffic> => {
-  const open = await watchReadyEndpoints(ns, cluster);
+  const open = await watchReadyEndpoints(ns, cluster, service);
   const kept = new Map<string, EtcdMemberClient>();
   const good = new Map<string, 'http' | 'https'>();
   const acknowledged: string[] = [];

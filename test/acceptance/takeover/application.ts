@@ -89,6 +89,9 @@ const startWatcher = (
 };
 
 export type Application = AsyncDisposable & {
+  /** The cluster's ID when the application started. */
+  readonly clusterID: string;
+  endpoints(): readonly EtcdEndpoint[];
   sofar(): SecureWriteStats;
   /**
    * Stops writing, then asserts that the cluster has these members and every key, and that the watcher saw each write
@@ -118,14 +121,19 @@ const assertConsistent = async (
   return Number(responses[0]?.revision);
 };
 
-/** Starts the application, which connects through the Service `<cluster>-client`. */
-export const startApplication = async (ns: TestNamespace, cluster: string, way: Transport): Promise<Application> => {
+/** Starts the application, which connects through `service`, by default `<cluster>-client`. */
+export const startApplication = async (
+  ns: TestNamespace,
+  cluster: string,
+  way: Transport,
+  service?: string,
+): Promise<Application> => {
   await using stack = new AsyncDisposableStack();
-  const open = stack.use(await watchReadyEndpoints(ns, cluster));
+  const open = stack.use(await watchReadyEndpoints(ns, cluster, service));
   const all = (): EtcdEndpoint[] => open.members().map(({ ip }) => endpointAt(ip, way));
   const any = (): EtcdEndpoint => all()[randomInt(all().length || 1)] ?? notYet('the Service has no endpoints');
   await withClient(await eventually('a member is serving', any), fill);
-  const { revision, dbSize } = await eventually('a member has all keys', () =>
+  const { revision, dbSize, clusterId } = await eventually('a member has all keys', () =>
     withClient(any(), (client) => client.get('fill/0').then(() => client.status())),
   );
   const from = Number(revision);
@@ -137,10 +145,13 @@ export const startApplication = async (ns: TestNamespace, cluster: string, way: 
       tryMs: attemptTimeoutMs,
       fresh: false,
       prefix: 'written',
+      service,
     }),
   );
   const running = stack.move();
   return {
+    clusterID: clusterId,
+    endpoints: all,
     sofar: writes.stats,
     [Symbol.asyncDispose]: () => running.disposeAsync(),
     verify: async (t, expected) => {

@@ -1,0 +1,297 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
+import { KubeError } from '../../../runtime/ports/kube.ts';
+import { bitnami, createAll, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
+import { MIGRATION } from './core/migration.ts';
+import type { Json } from './core/objects.ts';
+import { decodeRelease } from './helm.ts';
+import { POLICY_BINDINGS } from './preflight.ts';
+import { CLUSTER_ID, installRelease, SETUPS, tlsData, type World, worldWith } from './world.fixture.ts';
+
+type Setup = (world: World) => unknown;
+
+const specOf = (world: World) => world.get('cluster', 'mydb-new')?.spec ?? assert.fail('there is no EtcdCluster');
+const plainWith =
+  (container: object): Setup =>
+  (world) =>
+    createAll(world, plain(world, container));
+const withoutCertManager: Setup = (world) => Object.assign(world, { hasCertManager: false });
+const withoutVolumes: Setup = (world) =>
+  PODS.map((pod) => world.set('pod', pod, { spec: { volumes: [{ name: 'data', emptyDir: {} }] } }));
+const withSidecar: Setup = (world) => {
+  const containers = [...(world.get('statefulSet', 'mydb')?.spec?.template.spec?.containers ?? []), { name: 'app' }];
+  world.set('statefulSet', 'mydb', { spec: { template: { spec: { containers } } } });
+};
+const migrated = async (setups: readonly Setup[], options: Json = {}): Promise<World> => {
+  const world = await worldWith(...setups);
+  const { stage, says } = await world.apply(options, 'mydb');
+  assert.equal(stage, 'Done', says.join());
+  return world;
+};
+
+describe('kubectl etcd migrate', () => {
+  it('writes nothing without --apply and a confirmation', async () => {
+    const world = await worldWith(SETUPS.aenix);
+    const { code, output } = await world.run({ allNamespaces: true });
+    assert.equal(code, 0);
+    assert.match(
+      output,
+      /^team-a\/mydb, from etcd.aenix.io to EtcdCluster mydb-new, in place\n.*Adopt 3 members.*add --apply/s,
+    );
+    assert.equal((await world.run({ apply: true, skipBackup: true })).code, 4);
+    assert.equal((await world.run({ apply: true, skipBackup: true }, { answer: () => '' })).code, 4);
+    assert.match((await world.run({ source: 'bitnami' })).output, /^Found no cluster/);
+    assert.deepEqual(world.writes, []);
+  });
+
+  it('prints the time and the changes for Git, but no password', async () => {
+    const world = await worldWith(SETUPS.bitnami);
+    const { output } = await world.run({ apply: true, backupPvcClaim: 'backups' }, { answer: () => 'yes' });
+    assert.match(
+      output,
+      /^Time +\d+ s, of which 5 s for the snapshot\nGit +Remove PodDisruptionBudget mydb, StatefulSet mydb, etcd in Helm release mydb/m,
+    );
+    assert.match(output, new RegExp(`clusterID: ${CLUSTER_ID}.*name: mydb-headless`, 's'));
+    assert.doesNotMatch(output, new RegExp(`keepOldMembers|${btoa('secret')}`));
+  });
+
+  it('keeps authentication on, and requests a server certificate with the old and the new names', async () => {
+    const world = await migrated([SETUPS.aenix]);
+    assert.deepEqual(specOf(world).auth, { enabled: true, rootWithoutPassword: true });
+    assert.deepEqual(specOf(world).takeover, {
+      mode: 'InPlace',
+      statefulSet: 'mydb',
+      service: 'mydb-headless',
+      peerAutoTLS: true,
+      clusterID: CLUSTER_ID,
+    });
+    assert.deepEqual(world.get('certificate', 'mydb-new-server-certificate')?.spec.dnsNames, [
+      ...(world.get('certificate', 'server')?.spec.dnsNames ?? []),
+      '*.mydb-new.team-a.svc',
+      'mydb-new-client.team-a.svc',
+    ]);
+    assert.deepEqual(
+      (['aenixCluster', 'budget', 'configMap', 'service', 'pod'] as const).map((kind) => world.list(kind).length),
+      [0, 0, 1, 2, 3],
+    );
+  });
+
+  it('keeps a separate client CA', async () => {
+    const { certManager } = specOf(await migrated([(world) => SETUPS.aenix(world, 'client-ca')])).tls?.client ?? {};
+    assert.deepEqual(
+      [certManager?.serverIssuerRef.name, certManager?.operatorClientIssuerRef?.name],
+      ['server-ca', 'client-ca'],
+    );
+  });
+
+  it('uses supplied Secrets without cert-manager', async () => {
+    const supply: Setup = (world) => world.set('secret', 'mine', { data: tlsData('*.team-a.svc') });
+    const { tls } = specOf(
+      await migrated([SETUPS.aenix, withoutCertManager, supply], { serverSecret: 'mine', peerSecret: 'mine' }),
+    );
+    assert.deepEqual([tls?.client?.serverSecretRef?.name, tls?.peer?.secretRef?.name], ['mine', 'mine']);
+  });
+
+  it('converts backup schedules, and stores the snapshot with the first', async () => {
+    const spec = {
+      clusterRef: { name: 'mydb' },
+      schedule: '0 * * * *',
+      destination: { pvc: { claimName: 'backups' } },
+    };
+    const world = await migrated(
+      [SETUPS.aenix, (w) => ['a', 'b'].map((name) => w.set('aenixSchedule', name, { spec }))],
+      { skipBackup: false },
+    );
+    assert.equal(specOf(world).backup?.schedule, spec.schedule);
+    assert.equal(world.get('schedule', 'b')?.spec.clusterRef.name, 'mydb-new');
+    assert.deepEqual(world.list('aenixSchedule'), []);
+  });
+
+  it("copies Bitnami's password, and marks what must survive in Helm's stored manifest", async () => {
+    const world = await migrated([SETUPS.bitnami]);
+    assert.equal(
+      world.get('secret', specOf(world).auth?.rootCredentialsSecretRef?.name ?? '')?.data?.password,
+      btoa('secret'),
+    );
+    const { manifest } = decodeRelease(world.get('secret', 'sh.helm.release.v1.mydb.v1')?.data?.release ?? '');
+    const deleted = parseAllDocuments(manifest).filter(
+      (one) => one.getIn(['metadata', 'annotations', 'helm.sh/resource-policy']) !== 'keep',
+    );
+    assert.deepEqual(
+      deleted.map((one) => one.get('kind')),
+      ['PodDisruptionBudget'],
+    );
+  });
+
+  it('resolves named target ports, retains the volumes and leaves the headless Service alone', async () => {
+    const world = await migrated([SETUPS.plain], { mode: 'in-place' });
+    assert.deepEqual(world.get('service', 'mydb')?.spec, {
+      selector: adoptedVoterSelector('mydb-new'),
+      ports: [{ name: 'client', port: 2379, targetPort: 2379 }],
+    });
+    assert.deepEqual(world.get('service', 'mydb-headless')?.spec?.selector, { app: 'mydb' });
+    assert.equal(world.get('statefulSet', 'mydb')?.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled, 'Retain');
+    assert.deepEqual(world.list('networkPolicy'), []);
+  });
+
+  it('extends NetworkPolicies to new members without restricting another direction', async () => {
+    const [podSelector, fresh] = [{ matchLabels: { app: 'mydb' } }, { matchLabels: clusterLabels('mydb-new') }];
+    const world = await migrated(
+      [
+        SETUPS.plain,
+        (w) => w.set('networkPolicy', 'db', { spec: { podSelector, ingress: [{ ports: [{ port: 'etcd-client' }] }] } }),
+        (w) =>
+          w.set('networkPolicy', 'app', {
+            spec: {
+              podSelector: { matchLabels: { app: 'web' } },
+              policyTypes: ['Egress'],
+              egress: [{ to: [{ podSelector }] }],
+            },
+          }),
+      ],
+      { newController: 'operators/runtime' },
+    );
+    const policy = (name: string) => world.get('networkPolicy', `mydb-new-${name}`)?.spec;
+    assert.deepEqual(policy('like-db'), { podSelector: fresh, ingress: [{ ports: [{ port: 2379 }] }] });
+    assert.deepEqual(policy('from-app')?.egress, [{ to: [{ podSelector: fresh }] }]);
+    assert.deepEqual(policy('old-pods')?.policyTypes, ['Ingress']);
+    assert.match(JSON.stringify(policy('old-pods')?.ingress), /metadata.name":"operators"/);
+  });
+
+  it('reads flags from a script, and warns about what it drops', async () => {
+    const args = ['exec etcd --quota-backend-bytes "8000000000" \\\n --enable-pprof \\\n --log-level=warn'];
+    const world = await worldWith(plainWith({ command: ['sh', '-c'], args }), withSidecar);
+    assert.match(String((await world.apply({}, 'mydb')).warnings), /containers \(app\) stop.*without --enable-pprof/);
+    assert.deepEqual(specOf(world).options, { quotaBackendBytes: 8e9, logLevel: 'warn' });
+  });
+
+  it('joins where adoption is impossible, and later on request', async () => {
+    const adopted = await migrated([SETUPS.plain]);
+    assert.equal((await adopted.apply({ mode: 'join' })).mode, 'Join');
+    for (const world of [
+      adopted,
+      await migrated([SETUPS.plain, withoutVolumes]),
+      await migrated([SETUPS.plain], { version: '3.5.35' }),
+    ])
+      assert.deepEqual(world.list('statefulSet'), []);
+  });
+
+  it("deletes cozystack/etcd-operator's members, but not their volumes or headless Service", async () => {
+    const world = await migrated([SETUPS.adoptedByCozystack]);
+    assert.deepEqual(
+      (['member', 'volume', 'service'] as const).map((kind) => world.list(kind).length),
+      [0, 3, 3],
+    );
+    assert.equal(world.get('cluster', 'mydb')?.spec.takeover?.peerAutoTLS, true);
+  });
+
+  it('continues with other clusters after a refusal and an unreadable record', async () => {
+    const world = await worldWith(SETUPS.plain, (w) =>
+      createAll(w, JSON.parse(JSON.stringify(plain(w)).replaceAll('mydb', 'other'))),
+    );
+    world.set('secret', 'broken-migration', { metadata: { labels: { [MIGRATION]: 'broken' } } });
+    world.blocked = 'no quorum';
+    const { code, output } = await world.run({ apply: true, yes: true, skipBackup: true });
+    assert.equal(code, 2);
+    assert.match(output, /^Refused: 2, Done: 1$/m);
+  });
+
+  it('retries when the API server is unavailable, and cleans up when it rejects the EtcdCluster', async () => {
+    const world = await worldWith(SETUPS.aenix);
+    const before = world.state();
+    const errors = [new KubeError('Unavailable', 'restarting'), new KubeError('Forbidden', 'exceeded quota.')];
+    world.beforeWrite = (write) => {
+      if (write.startsWith('create EtcdCluster')) throw errors.shift();
+    };
+    assert.deepEqual((await world.apply()).says, ['exceeded quota. The cluster is unchanged.']);
+    assert.deepEqual(world.state(), before);
+  });
+
+  it("asks for the old operator if an undo needs its webhook, and then restores the objects' owner", async () => {
+    const world = await migrated([SETUPS.aenix]);
+    world.beforeWrite = (write) => {
+      if (write === 'create EtcdCluster mydb') throw new KubeError('Unavailable', 'failed calling webhook');
+    };
+    assert.match(String((await world.apply({ undo: true })).says), /Start that operator/);
+    assert.match(String((await world.apply()).says), /An undo was interrupted/);
+    world.beforeWrite = () => {};
+    assert.equal((await world.apply({ undo: true })).stage, 'Undone');
+    assert.equal(
+      world.get('statefulSet', 'mydb')?.metadata.ownerReferences?.[0]?.uid,
+      world.get('aenixCluster', 'mydb')?.metadata.uid,
+    );
+  });
+
+  it('exits with 1 after the timeout', async () => {
+    assert.equal((await (await worldWith(SETUPS.plain)).apply({ timeout: '1s' })).code, 1);
+  });
+
+  const REFUSALS: readonly [RegExp, readonly Setup[], Json?][] = [
+    [
+      /\*.mydb-new.team-a.svc, mydb-new-client.team-a.svc, mydb.team-a.svc, and pass --server-secret.*--peer-secret/,
+      [SETUPS.aenix, withoutCertManager],
+    ],
+    [
+      /Reissue it with mydb.team-a.svc/,
+      [SETUPS.aenix, (w) => w.set('secret', 'mine', { data: tlsData('other') })],
+      { serverSecret: 'mine' },
+    ],
+    [/client CAs in ca.crt of Secret client-ca/, [(w) => SETUPS.aenix(w, 'client-ca')], { serverSecret: 'server' }],
+    [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
+    [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
+    [
+      /command=\{etcd\}.*auth.token.type=simple/,
+      [(w) => installRelease(w, bitnami(w, 'jwt,ttl=10m', { command: undefined }))],
+    ],
+    [/Authentication is on without client TLS/, [SETUPS.plain], { rootWithoutPassword: true }],
+    [
+      /adds or removes members/,
+      [plainWith({ lifecycle: { preStop: { exec: { command: ['etcdctl', 'member', 'remove'] } } } })],
+    ],
+    [/Pass it with --version/, [plainWith({ image: 'etcd:latest' })]],
+    [/migrate mydb by name/, [SETUPS.plain, withSidecar]],
+    [/not on PersistentVolumeClaims/, [SETUPS.plain, withoutVolumes], { mode: 'in-place' }],
+    [/Use --mode join/, [SETUPS.cozystack], { mode: 'in-place' }],
+    [
+      /delete validatingadmissionpolicybinding/,
+      [
+        SETUPS.cozystack,
+        (w) => w.api.store.put(POLICY_BINDINGS, { metadata: { name: 'etcd-operator-protect-members' } }),
+      ],
+    ],
+    [/no destination for the snapshot/, [SETUPS.plain], { skipBackup: false }],
+    [/Service mydb-new-client already exists/, [SETUPS.plain, (w) => w.set('service', 'mydb-new-client', {})]],
+    [/has 2 of 3 Pods/, [SETUPS.plain, (w) => w.remove('pod', 'mydb-1')]],
+    [/also covers other Pods/, [SETUPS.plain, (w) => w.set('pod', 'web', { metadata: { labels: { app: 'mydb' } } })]],
+    [
+      /lack permission to delete poddisruptionbudgets/,
+      [SETUPS.plain, (w) => Object.assign(w, { denied: 'delete poddisruptionbudgets' })],
+    ],
+  ];
+  for (const [reason, setups, options] of REFUSALS) {
+    it(`refuses without a write: ${reason.source}`, async () => {
+      const world = await worldWith(...setups);
+      const { code, says } = await world.apply(options);
+      assert.match(says.join(' '), reason);
+      assert.deepEqual([code, world.writes], [2, []]);
+    });
+  }
+
+  it('rejects invalid flags', async () => {
+    const world = await worldWith();
+    for (const options of [
+      { mode: 'copy' },
+      { source: 'druid' },
+      { name: 'x' },
+      { spec: '[' },
+      { timeout: 'soon' },
+      { backupS3Bucket: 'b' },
+      { backupPvcClaim: 'c', skipBackup: true },
+      { legacyController: 'x' },
+    ])
+      await assert.rejects(world.run(options), { name: 'CommandError', message: /--/ });
+    await assert.rejects(world.run({}, {}, 'typo'), /Found no cluster named typo/);
+  });
+});

@@ -1,0 +1,146 @@
+/** Makes the objects that the members still need outlive the old EtcdCluster, Helm release or GitOps application. */
+import type { PodSpec } from 'kubernetes-types/core/v1.js';
+import type { KubeObject, Stored } from '../../../../runtime/ports/kube.ts';
+import { certificateOf } from './certificates.ts';
+import { inverse } from './merge-patch.ts';
+import type { Edit, Plan, Planning } from './migration.ts';
+import {
+  ALL_KINDS,
+  all,
+  distinct,
+  find,
+  type Id,
+  idOf,
+  isOwnedBy,
+  type Json,
+  type Kind,
+  type Live,
+  type Objects,
+} from './objects.ts';
+
+export const HELM_KEEP = { 'helm.sh/resource-policy': 'keep' };
+const ARGO_OPTIONS = 'argocd.argoproj.io/sync-options';
+
+export const edit = (kind: Kind, object: Stored<KubeObject>, patch: Json): Edit => ({
+  ...idOf(kind, object),
+  patch,
+  undo: inverse(object, patch),
+});
+
+export const withoutOwners = ({ metadata }: Stored<KubeObject>, owners: readonly Stored<KubeObject>[]): Json => {
+  const others = (metadata.ownerReferences ?? []).filter(({ uid }) => !owners.some((one) => one.metadata.uid === uid));
+  return { ownerReferences: others.length === 0 ? null : others };
+};
+
+const named = (kind: Kind, names: readonly (string | undefined)[]): Id[] =>
+  names.flatMap((name) => (name === undefined ? [] : [{ kind, name }]));
+
+/** What a Pod needs in order to start again. */
+export const podDependencies = ({
+  volumes = [],
+  containers,
+  initContainers = [],
+  imagePullSecrets = [],
+  serviceAccountName,
+}: PodSpec): Id[] => {
+  const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);
+  const env = [...containers, ...initContainers].flatMap((one) => one.env ?? []).map(({ valueFrom }) => valueFrom);
+  const envFrom = [...containers, ...initContainers].flatMap((one) => one.envFrom ?? []);
+  return [
+    ...named('secret', [
+      ...volumes.map((one) => one.secret?.secretName),
+      ...projected.map((one) => one.secret?.name),
+      ...env.map((one) => one?.secretKeyRef?.name),
+      ...envFrom.map((one) => one.secretRef?.name),
+      ...imagePullSecrets.map((one) => one.name),
+    ]),
+    ...named('configMap', [
+      ...[...volumes, ...projected].map((one) => one.configMap?.name),
+      ...env.map((one) => one?.configMapKeyRef?.name),
+      ...envFrom.map((one) => one.configMapRef?.name),
+    ]),
+    ...named(
+      'volume',
+      volumes.map((one) => one.persistentVolumeClaim?.claimName),
+    ),
+    ...named('serviceAccount', serviceAccountName === 'default' ? [] : [serviceAccountName]),
+  ];
+};
+
+/** Adds the Certificates, Issuers and CAs that renew these Secrets. */
+const withIssuers = (objects: Objects, ids: readonly Id[]): readonly Id[] => {
+  const more = ids.flatMap(({ kind, name }) => {
+    if (kind === 'secret') {
+      const signers = all(objects, 'issuer').filter(({ spec }) => spec.ca?.secretName === name);
+      return [
+        ...named('certificate', [certificateOf(objects, name)?.metadata.name]),
+        ...signers.map((one) => idOf('issuer', one)),
+      ];
+    }
+    if (kind === 'certificate') return named('issuer', [find(objects, kind, name)?.spec.issuerRef.name]);
+    return kind === 'issuer' ? named('secret', [find(objects, kind, name)?.spec.ca?.secretName]) : [];
+  });
+  const next = distinct([...ids, ...more]);
+  return next.length === ids.length ? ids : withIssuers(objects, next);
+};
+
+const keepAnnotations = ({ metadata }: Stored<KubeObject>): Json => {
+  const options =
+    metadata.annotations?.[ARGO_OPTIONS]?.split(',').filter((one) => !/^\s*(Prune|Delete)=/.test(one)) ?? [];
+  return {
+    ...HELM_KEEP,
+    [ARGO_OPTIONS]: [...options, 'Prune=false', 'Delete=false'].join(),
+    'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+  };
+};
+
+/**
+ * Owner references are removed here rather than by an orphaning deletion, for which the garbage collector would have to
+ * update the old EtcdCluster through the webhook of its stopped operator.
+ */
+export const planKeeping = (
+  { objects, warn }: Planning,
+  needed: readonly Id[],
+  aenix: Live<'aenixCluster'> | undefined,
+): Pick<Plan, 'kept' | 'owned' | 'helmReleases'> => {
+  const owned = ALL_KINDS.flatMap((kind) =>
+    all(objects, kind)
+      .filter((one) => isOwnedBy(one, aenix))
+      .map((one) => ({ ...idOf(kind, one), owners: one.metadata.ownerReferences ?? [] })),
+  );
+  const ids = withIssuers(
+    objects,
+    distinct([...needed, ...owned.filter(({ kind }) => kind !== 'budget' && kind !== 'aenixSchedule')]),
+  );
+  const kept = ids.flatMap(({ kind, name }): Edit[] => {
+    const object = find(objects, kind, name);
+    if (object === undefined) return [];
+    const retention =
+      kind === 'statefulSet' ? find(objects, kind, name)?.spec?.persistentVolumeClaimRetentionPolicy : undefined;
+    const spec = Object.values(retention ?? {}).includes('Delete') && {
+      spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } },
+    };
+    const metadata = { annotations: keepAnnotations(object) };
+    const owners = aenix !== undefined && isOwnedBy(object, aenix) && withoutOwners(object, [aenix]);
+    // The inverse omits the owner, because a reference to its old UID would get the object garbage-collected.
+    return [{ ...edit(kind, object, { metadata, ...spec }), patch: { metadata: { ...metadata, ...owners }, ...spec } }];
+  });
+  const helmReleases = [
+    ...new Set(
+      kept.flatMap(
+        ({ kind, name }) => find(objects, kind, name)?.metadata.annotations?.['meta.helm.sh/release-name'] ?? [],
+      ),
+    ),
+  ];
+  for (const release of helmReleases) {
+    const isStored = all(objects, 'secret').some(
+      ({ metadata: { labels } }) => labels?.owner === 'helm' && labels.name === release,
+    );
+    warn(
+      isStored
+        ? `After the migration, uninstall Helm release ${release} or disable etcd in its values. Any other upgrade or rollback restores the old objects.`
+        : `Helm release ${release} is not stored in a Secret of this namespace, so "helm uninstall" would delete the members. First upgrade it with the annotation helm.sh/resource-policy=keep on every object.`,
+    );
+  }
+  return { kept, owned, helmReleases };
+};

@@ -1,0 +1,37 @@
+/** JSON merge patches (RFC 7396), in which a plan records each edit and its inverse. */
+import { equalJson } from '../../../../api/equal-json.ts';
+import { isRecord } from '../../../util/fields.ts';
+import type { Json } from './objects.ts';
+
+const asRecord = (value: unknown): Json => (isRecord(value) ? value : {});
+
+export const merged = (target: unknown, patch: Json): Json =>
+  Object.fromEntries(
+    Object.entries({ ...asRecord(target), ...patch })
+      .filter(([, value]) => value !== null)
+      .map(([key, value]) => [key, isRecord(patch[key]) ? merged(asRecord(target)[key], patch[key]) : value]),
+  );
+
+export const isApplied = (target: unknown, patch: Json): boolean =>
+  Object.entries(patch).every(([key, value]) => {
+    const current = asRecord(target)[key];
+    return isRecord(value) ? isApplied(current, value) : equalJson(current ?? null, value);
+  });
+
+/** The patch that restores `target`. Annotations are restored one by one, because others may be added meanwhile. */
+export const inverse = (target: unknown, patch: Json): Json =>
+  Object.fromEntries(
+    Object.entries(patch).map(([key, value]) => {
+      const current = asRecord(target)[key];
+      return [
+        key,
+        isRecord(value) && (isRecord(current) || key === 'annotations') ? inverse(current, value) : (current ?? null),
+      ];
+    }),
+  );
+
+/** The patch that turns one map into another. */
+export const replacing = (current: object | undefined, wanted: Json): Json => ({
+  ...Object.fromEntries(Object.keys(current ?? {}).map((key) => [key, null])),
+  ...wanted,
+});

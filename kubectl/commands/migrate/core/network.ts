@@ -1,0 +1,116 @@
+/** Keeps clients, old members and new members connected: the old Services and NetworkPolicies. */
+import type { ServicePort } from 'kubernetes-types/core/v1.js';
+import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
+import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../../api/names.ts';
+import { matchesSelector, type Selector } from '../../../../api/selectors.ts';
+import type { EtcdProcess } from './etcd-process.ts';
+import { edit } from './keep.ts';
+import { replacing } from './merge-patch.ts';
+import type { Edit, Planning } from './migration.ts';
+import { all, type Id, idOf, type Live, type Manifest } from './objects.ts';
+
+type Pods = readonly Live<'pod'>[];
+
+export const selected = (pods: Pods, selector: Selector | undefined): Pods =>
+  pods.filter(({ metadata }) => selector !== undefined && matchesSelector(metadata.labels ?? {}, selector));
+
+export const selectsOthers = (p: Planning, members: Pods, selector: Selector | undefined): boolean =>
+  selected(all(p.objects, 'pod'), selector).some(
+    (pod) => !members.includes(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job'),
+  );
+
+/** Old and new Pods may name their ports differently, so only a number reaches both. */
+const portNumber = ({ pod }: EtcdProcess, port: string | number): string | number =>
+  pod.containers.flatMap(({ ports = [] }) => ports).find(({ name }) => name === port)?.containerPort ?? port;
+
+export const planServices = (p: Planning, etcd: EtcdProcess, pods: Pods, headless: string): Edit[] =>
+  all(p.objects, 'service').flatMap((service) => {
+    const { name } = service.metadata;
+    const { selector = {}, ports: before = [] } = service.spec ?? {};
+    const count = Object.keys(selector).length === 0 ? 0 : selected(pods, { matchLabels: selector }).length;
+    if (name === headless || count === 0) return [];
+    if (count < pods.length || selectsOthers(p, pods, { matchLabels: selector })) {
+      p.warn(
+        `Service ${name} does not select exactly the old members, so it is left unchanged and may not reach their successors. Move its clients to another Service.`,
+      );
+      return [];
+    }
+    if (/\/\/([^.:]+)/.exec(etcd.flags['initial-advertise-peer-urls'] ?? '')?.[1] === name)
+      p.refuse(
+        `The peer URL uses Service ${name}, which would also lead to new members. Change it to the Pod's name in Service ${headless} first.`,
+      );
+    const ports = before.map(
+      (port): ServicePort => ({ ...port, targetPort: portNumber(etcd, port.targetPort ?? port.port) }),
+    );
+    for (const { targetPort } of ports) {
+      if (!Object.values<unknown>(PORTS).includes(targetPort))
+        p.warn(
+          `Service ${name} routes to port ${targetPort}, which new members do not serve. Their metrics are on port ${PORTS.metrics}.`,
+        );
+    }
+    const hasNames = before.some(({ targetPort }) => typeof targetPort === 'string');
+    return [
+      edit('service', service, {
+        spec: { selector: replacing(selector, adoptedVoterSelector(p.target)), ...(hasNames && { ports }) },
+      }),
+    ];
+  });
+
+/**
+ * New members get copies of the policies that cover the old ones, and both admit each other and the operator. A
+ * direction that no policy restricts gets no rule, because the first rule would block everything else.
+ */
+export const planNetworkPolicies = (
+  p: Planning,
+  etcd: EtcdProcess,
+  pods: Pods,
+  old: NetworkPolicySpec['podSelector'],
+): { readonly manifests: readonly Manifest[]; readonly used: readonly Id[] } => {
+  const fresh = { matchLabels: clusterLabels(p.target) };
+  const policy = (name: string, spec: object): Manifest => ({
+    kind: 'networkPolicy',
+    name: `${p.target}-${name}`,
+    body: {
+      spec: JSON.parse(JSON.stringify(spec), (key, value) => (key === 'port' ? portNumber(etcd, value) : value)),
+    },
+  });
+  const missesNew = (selector: Selector | undefined): boolean =>
+    selected(pods, selector).length > 0 && !matchesSelector(fresh.matchLabels, selector ?? {});
+  const policies = all(p.objects, 'networkPolicy');
+  const covering = policies.filter(({ spec }) => selected(pods, spec?.podSelector).length > 0);
+  const copies = covering
+    .filter(({ spec }) => missesNew(spec?.podSelector))
+    .map(({ metadata, spec }) => policy(`like-${metadata.name}`, { ...spec, podSelector: fresh }));
+  const ofClients = policies.flatMap(({ metadata, spec }) => {
+    const egress = (spec?.policyTypes?.includes('Egress') ? (spec.egress ?? []) : [])
+      .map(({ to = [], ...rule }) => ({
+        ...rule,
+        to: to.filter(({ podSelector }) => missesNew(podSelector)).map((peer) => ({ ...peer, podSelector: fresh })),
+      }))
+      .filter(({ to }) => to.length > 0);
+    return egress.length === 0
+      ? []
+      : [policy(`from-${metadata.name}`, { podSelector: spec?.podSelector, policyTypes: ['Egress'], egress })];
+  });
+  const policyTypes = [...new Set(covering.flatMap(({ spec }) => spec?.policyTypes ?? ['Ingress']))];
+  const members: NetworkPolicyPeer[] = [{ podSelector: old }, { podSelector: fresh }];
+  const operator = {
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': p.settings.operatorNamespace } },
+  };
+  const ports = Object.values(PORTS).map((port) => ({ port }));
+  const rules = {
+    policyTypes,
+    ...(policyTypes.includes('Ingress') && {
+      ingress: [
+        { from: [...members, operator], ports },
+        { from: [{ podSelector: { matchLabels: snapshotSelector(p.target) } }], ports: [{ port: PORTS.client }] },
+      ],
+    }),
+    ...(policyTypes.includes('Egress') && { egress: [{ to: members, ports }] }),
+  };
+  const openings =
+    covering.length === 0
+      ? []
+      : [policy('old-pods', { podSelector: old, ...rules }), policy('new-pods', { podSelector: fresh, ...rules })];
+  return { manifests: [...copies, ...ofClients, ...openings], used: covering.map((one) => idOf('networkPolicy', one)) };
+};

@@ -1,0 +1,199 @@
+/** Plans the migration of a StatefulSet, whether it came from etcd.aenix.io, Bitnami's chart or elsewhere. */
+import { clientServiceName } from '../../../../api/names.ts';
+import { omitUndefined } from '../../../../api/omit-undefined.ts';
+import type { KubeObject, Stored } from '../../../../runtime/ports/kube.ts';
+import { convert } from '../../convert/model.ts';
+import type { Found } from './discover.ts';
+import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
+import { planKeeping, podDependencies } from './keep.ts';
+import { merged } from './merge-patch.ts';
+import type { Mode, Plan, Planning } from './migration.ts';
+import { planNetworkPolicies, planServices, selected, selectsOthers } from './network.ts';
+import {
+  all,
+  find,
+  type Id,
+  idOf,
+  isOwnedBy,
+  type Json,
+  type Kind,
+  type Live,
+  type Manifest,
+  title,
+} from './objects.ts';
+import { planSecurity } from './security.ts';
+import { aenixSpec, dataVolumes, statefulSetSpec, storageOf } from './spec.ts';
+
+/** Refuses what would change the membership behind the operator's back, which it cannot see in etcd. */
+const checkScripts = (p: Planning, { source, name }: Found, { pod, container }: EtcdProcess): void => {
+  const preStop = container.lifecycle?.preStop?.exec?.command?.join(' ') ?? '';
+  if (source === 'bitnami' && (!/(^|\/)etcd$/.test(container.command?.[0] ?? '') || preStop.includes('prestop'))) {
+    p.refuse(
+      "Bitnami's scripts add a removed member again and remove one that stops, which can cost the quorum. First upgrade the release with --set 'command={etcd}' --set removeMemberOnContainerTermination=false, which restarts its Pods.",
+    );
+  } else if (
+    [preStop, ...[...pod.containers, ...(pod.initContainers ?? [])].map(commandLine)].some((script) =>
+      /\bmember (add|remove)\b/.test(script),
+    )
+  ) {
+    p.refuse(
+      `A script in StatefulSet ${name} adds or removes members, which can cost the quorum. First change it to start etcd directly.`,
+    );
+  }
+  const others = pod.containers.filter((one) => one !== container).map((one) => one.name);
+  if (others.length === 0 || source === 'aenix') return;
+  const loss = `The other containers (${others.join(', ')}) stop for good when the old members are replaced.`;
+  if (p.settings.isNamed) p.warn(loss);
+  else p.refuse(`${loss} To accept that, migrate ${name} by name.`);
+};
+
+const checkOwnership = (
+  { objects, target, refuse }: Planning,
+  set: Live<'statefulSet'>,
+  aenix: Live<'aenixCluster'> | undefined,
+): void => {
+  const { metadata, spec, status } = set;
+  const owner = metadata.ownerReferences?.find(({ uid }) => uid !== aenix?.metadata.uid);
+  if (owner !== undefined)
+    refuse(
+      `The StatefulSet belongs to ${owner.kind} ${owner.name}. Stop its controller and delete it with --cascade=orphan first.`,
+    );
+  if (status?.currentRevision !== status?.updateRevision && status?.updatedReplicas !== spec?.replicas)
+    refuse('Not all Pods match the template of the StatefulSet. Complete its rollout first.');
+  const rival = all(objects, 'cluster').find(
+    (one) => one.spec.takeover !== undefined && one.spec.takeover.service === spec?.serviceName,
+  );
+  if (rival !== undefined)
+    refuse(
+      `EtcdCluster ${rival.metadata.name} already names this cluster in spec.takeover. Complete that takeover or roll it back.`,
+    );
+  const composed: Id[] = [
+    { kind: 'service', name: target },
+    { kind: 'service', name: clientServiceName(target) },
+    { kind: 'budget', name: target },
+  ];
+  for (const id of composed)
+    if (find(objects, id.kind, id.name)) refuse(`${title(id)} already exists. Choose another --name.`);
+};
+
+const chooseMode = ({ settings, refuse, warn }: Planning, obstacle: string | undefined): Mode => {
+  if (obstacle === undefined || settings.mode === 'Join') return settings.mode ?? 'InPlace';
+  if (settings.mode === 'InPlace')
+    refuse(`The members cannot be adopted in place, because ${obstacle}. Use --mode join.`);
+  else warn(`New members join instead of adopting the old ones in place, because ${obstacle}.`);
+  return 'Join';
+};
+
+const retire = (
+  kind: Kind,
+  {
+    metadata: { name, uid, labels, annotations },
+    spec,
+    status,
+  }: Stored<KubeObject> & { spec?: unknown; status?: unknown },
+): Plan['retired'][number] => ({
+  kind,
+  name,
+  uid,
+  // The old operator reads from its status whether the cluster has been bootstrapped.
+  body: { metadata: omitUndefined({ labels, annotations }), spec, ...(kind === 'aenixCluster' && { status }) },
+});
+
+/** The first schedule becomes spec.backup, unless a flag decides about the snapshot. */
+const convertSchedules = (
+  p: Planning,
+  old: readonly Live<'aenixSchedule'>[],
+): { readonly inline: Json; readonly schedules: Manifest[] } => {
+  const { manifests, warnings } = convert(old, '');
+  warnings.forEach(p.warn);
+  const first = p.settings.skipBackup || p.settings.backup !== undefined ? undefined : manifests[0];
+  return {
+    inline: first === undefined ? {} : { backup: merged(first.spec, { clusterRef: null }) },
+    schedules: manifests
+      .filter((one) => one !== first)
+      .map(({ metadata: { name }, spec }) => ({
+        kind: 'schedule',
+        name,
+        body: { spec: { ...spec, clusterRef: { name: p.target } } },
+      })),
+  };
+};
+
+export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omit<Plan, 'warnings'> | undefined => {
+  const { objects, settings, target } = p;
+  const { name } = found;
+  const [set, aenix] = [find(objects, 'statefulSet', name), find(objects, 'aenixCluster', name)];
+  const etcd = readProcess(objects, set?.spec?.template.spec);
+  const pods = all(objects, 'pod').filter((pod) => isOwnedBy(pod, set));
+  if (set?.spec === undefined || etcd === undefined || pods.length === 0)
+    return void p.refuse(`No Pod of a StatefulSet ${name} runs etcd. Start the cluster first.`);
+  const { serviceName: service, replicas = 1, selector } = set.spec;
+  if (pods.length !== replicas)
+    p.refuse(`The StatefulSet has ${pods.length} of ${replicas} Pods. Wait until it is complete.`);
+  checkOwnership(p, set, aenix);
+  checkScripts(p, found, etcd);
+
+  const running = imageVersion(etcdContainer(pods[0]?.spec));
+  const version = settings.version ?? running;
+  if (version === undefined)
+    p.refuse(`The image ${etcd.container.image} does not show the etcd version. Pass it with --version.`);
+  else if (/^3\.[0-4]\./.test(version))
+    p.refuse(`New members cannot run etcd ${version}. From 3.4, pass a 3.5 release with --version.`);
+  const volumes = dataVolumes(p, etcd, pods);
+  const security = planSecurity(p, etcd, aenix);
+  const oldSchedules = all(objects, 'aenixSchedule').filter(({ spec }) => aenix && spec.clusterRef?.name === name);
+  const { inline, schedules } = convertSchedules(p, oldSchedules);
+  const base = aenix === undefined ? statefulSetSpec(p, etcd, pods) : aenixSpec(p, aenix);
+  const spec = [{ replicas, version, storage: storageOf(volumes) }, security.spec, inline, overrides].reduce(
+    merged,
+    base,
+  );
+  const isChanged = spec.replicas !== replicas || (running !== undefined && spec.version !== running);
+  const mode = chooseMode(
+    p,
+    volumes.length === 0
+      ? 'their data is not on PersistentVolumeClaims'
+      : isChanged
+        ? 'the version or the number of members changes'
+        : undefined,
+  );
+
+  const budgets = all(objects, 'budget').filter((one) => selected(pods, one.spec?.selector).length > 0);
+  for (const { metadata } of budgets.filter((one) => selectsOthers(p, pods, one.spec?.selector)))
+    p.refuse(
+      `PodDisruptionBudget ${metadata.name} also covers other Pods, and a Pod with two budgets cannot be evicted. Exclude the etcd Pods from it first.`,
+    );
+  const services = planServices(p, etcd, pods, service);
+  const policies = planNetworkPolicies(p, etcd, pods, selector);
+  const needed: Id[] = [
+    idOf('statefulSet', set),
+    { kind: 'service', name: service },
+    ...services,
+    ...policies.used,
+    ...podDependencies(etcd.pod),
+    ...security.secrets.map((one): Id => ({ kind: 'secret', name: one.name })),
+  ];
+  return {
+    ...found,
+    target,
+    mode,
+    pods: pods.map(({ metadata }) => metadata.name),
+    cluster: {
+      kind: 'cluster',
+      name: target,
+      body: { spec: merged(spec, { takeover: { mode, statefulSet: name, service } }) },
+    },
+    prerequisites: [...policies.manifests, ...security.secrets.flatMap(({ manifests }) => manifests)],
+    ...planKeeping(p, needed, aenix),
+    services,
+    retired: [
+      ...budgets.map((one) => retire('budget', one)),
+      ...(aenix === undefined ? [] : [retire('aenixCluster', aenix)]),
+      ...oldSchedules.map((one) => retire('aenixSchedule', one)),
+    ],
+    schedules,
+    detached: [],
+    leftovers: [{ kind: 'statefulSet', name, uid: set.metadata.uid }],
+    volumes: volumes.map(({ metadata }) => metadata.name),
+  };
+};

@@ -1,0 +1,102 @@
+/** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
+import { FIXED_FLAGS, isValidOptionValue, parseFlag } from '../../../../api/etcd-options.ts';
+import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../../api/names.ts';
+import { omitUndefined } from '../../../../api/omit-undefined.ts';
+import { compare } from '../../../../api/quantity.ts';
+import { trackFields, withoutNulls } from '../../../util/fields.ts';
+import { convertClusterSpec, warnUnconverted } from '../../convert/cluster.ts';
+import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';
+import type { Planning } from './migration.ts';
+import { selected } from './network.ts';
+import { find, type Json, type Live } from './objects.ts';
+
+/** Flags that the operator sets itself or that other parts of the plan carry over, and variables of Bitnami's scripts. */
+const HANDLED =
+  /^(name|data-dir|(listen|advertise|initial)-.*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls)|auth-token|root-password.*|on-k8s|start-from-snapshot|disaster-recovery|cluster-domain|config-file)$/;
+
+const optionsOf = ({ warn }: Planning, { flags }: EtcdProcess): Json =>
+  Object.fromEntries(
+    Object.entries(flags).flatMap(([flag, text]) => {
+      const parsed = parseFlag(flag, text);
+      if (parsed !== undefined && isValidOptionValue(parsed.option, parsed.value)) return [[parsed.name, parsed.value]];
+      if (!HANDLED.test(flag) && FIXED_FLAGS[flag] !== text)
+        warn(`New members run without --${flag}, because spec.options does not support that flag or its value.`);
+      return [];
+    }),
+  );
+
+/** The volumes that hold the members' data. Empty if it is not on PersistentVolumeClaims. */
+export const dataVolumes = (
+  { objects }: Planning,
+  etcd: EtcdProcess,
+  pods: readonly Live<'pod'>[],
+): Live<'volume'>[] => {
+  const mounted = mountOf(etcd, 'data-dir')?.volume;
+  return pods.flatMap(({ spec }) => {
+    const volume = spec?.volumes?.find(({ name, persistentVolumeClaim }) =>
+      mounted === undefined ? persistentVolumeClaim : name === mounted,
+    );
+    return find(objects, 'volume', volume?.persistentVolumeClaim?.claimName) ?? [];
+  });
+};
+
+/** Read from the volumes, which may have been expanded beyond their template. */
+export const storageOf = (volumes: readonly Live<'volume'>[]): Json =>
+  omitUndefined({
+    size: volumes
+      .flatMap(({ spec }) => spec?.resources?.requests?.storage ?? [])
+      .toSorted(compare)
+      .at(-1),
+    storageClassName: volumes[0]?.spec?.storageClassName || undefined,
+  });
+
+export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly Live<'pod'>[]): Json => {
+  const { affinity, topologySpreadConstraints, nodeSelector, tolerations, priorityClassName, imagePullSecrets } =
+    etcd.pod;
+  const { image = '', resources } = etcd.container;
+  if (etcd.flags['config-file'] !== undefined)
+    p.warn(
+      'The configuration file of the old members is not read. Pass its options with --spec and its certificates with --server-secret, --client-secret and --peer-secret.',
+    );
+  // Only an image with upstream's tags can be assumed to be a mirror of upstream.
+  const [repository, rest] = image.split(`:v${imageVersion(etcd.container)}`);
+  if (rest !== '')
+    p.warn(`New members run the upstream image instead of ${image}. For a mirror, set image.repository with --spec.`);
+  // Rules that spread the old members must spread the new ones, which have other labels.
+  const scheduling = JSON.parse(JSON.stringify({ affinity, topologySpreadConstraints }), (key, value) =>
+    key === 'labelSelector' && selected(pods, value).length > 0 ? { matchLabels: clusterLabels(p.target) } : value,
+  );
+  return {
+    ...(rest === '' && repository !== DEFAULT_IMAGE_REPOSITORY && { image: { repository } }),
+    storage: { size: '8Gi' },
+    options: optionsOf(p, etcd),
+    ...scheduling,
+    ...omitUndefined({ resources, nodeSelector, tolerations, priorityClassName, imagePullSecrets }),
+  };
+};
+
+/** Fields that a migration keeps or reads from the running objects, so the converter's warnings do not apply. */
+const SUPERSEDED = /^spec\.(security|serviceTemplate|headlessServiceTemplate|bootstrap)|\[etcd\]\.image$/;
+
+export const aenixSpec = (p: Planning, { metadata, spec }: Live<'aenixCluster'>): Json => {
+  const fields = trackFields(withoutNulls({ spec }));
+  const warn = (path: string, why: string): void => {
+    if (!SUPERSEDED.test(path)) p.warn(`${path} ${why}.`);
+  };
+  const {
+    tls: _tls,
+    auth: _auth,
+    takeover: _takeover,
+    ...converted
+  } = convertClusterSpec({
+    fields,
+    from: metadata.name,
+    to: p.target,
+    namespace: p.namespace,
+    takesOver: true,
+    warn,
+    reject: (path, why) => p.refuse(`${path.join('.')} ${why}.`),
+  });
+  warnUnconverted(fields, warn);
+  return converted;
+};

@@ -1,0 +1,52 @@
+/**
+ * `helm uninstall` looks for `helm.sh/resource-policy` only in the manifest that it stored with the release, not in the
+ * live objects, so the annotation has to be added there as well.
+ */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import { HELM_KEEP } from './core/keep.ts';
+import { isApplied, merged } from './core/merge-patch.ts';
+import type { Edit, Plan } from './core/migration.ts';
+import { type Json, KINDS, type Live } from './core/objects.ts';
+
+type Release = { readonly manifest: string };
+
+const MAX_RELEASE_BYTES = 64 << 20;
+
+/** Helm encodes the compressed release in Base64 before Kubernetes does so again. */
+export const decodeRelease = (data: string): Release =>
+  JSON.parse(gunzipSync(Buffer.from(atob(data), 'base64'), { maxOutputLength: MAX_RELEASE_BYTES }).toString());
+
+export const encodeRelease = (release: Release): string => btoa(gzipSync(JSON.stringify(release)).toString('base64'));
+
+export const releaseEdit = async (
+  { metadata: { name }, data }: Live<'secret'>,
+  { kept, target }: Plan,
+): Promise<Edit> => {
+  const [{ parseFirstDocument }, { toYaml }] = await Promise.all([
+    import('../../files/parse.ts'),
+    import('../../files/print.ts'),
+  ]);
+  const release = decodeRelease(data?.release ?? '');
+  // An edited document carries its original text in a comment, so that an undo restores it exactly.
+  const marker = `# Before the migration to ${target}: `;
+  const keep = (text: string): string => {
+    if (text.includes(marker) || !kept.some((id) => text.includes(id.name) && text.includes(KINDS[id.kind].kind)))
+      return text;
+    const object = parseFirstDocument({ name: `Secret ${name}`, text }).value as KubeObject | undefined;
+    const isKept = kept.some((id) => KINDS[id.kind].kind === object?.kind && id.name === object.metadata?.name);
+    return isKept && !isApplied(object?.metadata?.annotations, HELM_KEEP)
+      ? `${marker}${JSON.stringify(text)}\n${toYaml(merged(object, { metadata: { annotations: HELM_KEEP } }))}`
+      : text;
+  };
+  const restore = (text: string): string =>
+    text.startsWith(marker) ? JSON.parse(text.slice(marker.length, text.indexOf('\n'))) : text;
+  const rewrite = (change: (document: string) => string): Json => {
+    const manifest = release.manifest
+      .split(/^---\n/m)
+      .map(change)
+      .join('---\n');
+    return manifest === release.manifest ? {} : { data: { release: encodeRelease({ ...release, manifest }) } };
+  };
+  return { kind: 'secret', name, patch: rewrite(keep), undo: rewrite(restore) };
+};

@@ -1,0 +1,62 @@
+/** Renders the plan and the result of one migration. */
+import { colourize, labelled, type Page, sanitize } from '../../util/terminal.ts';
+import type { Source } from './core/migration.ts';
+import type { ClusterReport } from './model.ts';
+
+const SOURCE_NAMES: Readonly<Record<Source, string>> = {
+  aenix: 'etcd.aenix.io',
+  cozystack: 'cozystack/etcd-operator',
+  bitnami: "Bitnami's chart",
+  statefulset: 'a StatefulSet',
+};
+
+export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: unknown) => string): string => {
+  const {
+    namespace,
+    name,
+    source,
+    target,
+    mode,
+    stage,
+    says,
+    steps = [],
+    warnings = [],
+    git,
+    seconds,
+    snapshotSeconds,
+  } = sanitize(report);
+  const from = source === undefined ? '' : `, from ${SOURCE_NAMES[source]}`;
+  const to = target === undefined ? '' : ` to EtcdCluster ${target}, ${mode === 'InPlace' ? 'in place' : 'by joining'}`;
+  const manifests = (report.git?.commit ?? []).map((one) => `---\n${toYaml(one).trimEnd()}`);
+  const time =
+    seconds === undefined
+      ? []
+      : [`${seconds} s${snapshotSeconds ? `, of which ${snapshotSeconds} s for the snapshot` : ''}`];
+  return [
+    colourize(page, 'bold', `${namespace}/${name}${from}${to}`),
+    ...labelled(page, stage, says, stage === 'Refused' || stage === 'Failed' ? 'bad' : undefined),
+    ...labelled(page, 'Time', time),
+    ...(stage === 'Planned'
+      ? [
+          ...labelled(
+            page,
+            'Steps',
+            steps.map((step, at) => `${at + 1}. ${step}`),
+          ),
+          ...labelled(page, 'Warnings', warnings, 'warn'),
+          ...manifests.slice(0, 1),
+        ]
+      : []),
+    ...(stage === 'Done' && git !== undefined
+      ? [
+          ...labelled(page, 'Git', [
+            ...(git.remove.length === 0 ? [] : [`Remove ${git.remove.join(', ')}.`]),
+            'Commit these manifests:',
+          ]),
+          ...manifests,
+        ]
+      : []),
+    ...(stage === 'Undone' ? labelled(page, 'Git', ['Revert what you committed for the migration.']) : []),
+    '',
+  ].join('\n');
+};

@@ -1,0 +1,254 @@
+/** A fake API server with an old cluster, and stand-ins for the operator and cert-manager that act while the command sleeps. */
+import assert from 'node:assert/strict';
+import type { SelfSubjectAccessReview } from 'kubernetes-types/authorization/v1.js';
+import { stringify } from 'yaml';
+import { adoptedVoterSelector, LABELS } from '../../../api/names.ts';
+import { apiVersionOf, type Kube, KubeError, type KubeObject, type Stored } from '../../../runtime/ports/kube.ts';
+import {
+  aenix,
+  bitnami,
+  certificates,
+  cozystack,
+  createAll,
+  type Manifest,
+  object,
+  ownedBy,
+  PODS,
+  plain,
+  type Site,
+} from '../../../test/acceptance/migrate/sources.ts';
+import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
+import { createFakeApi, NAMESPACE, NOW, runAs, type User } from '../user.fixture.ts';
+import { migrate } from './command.ts';
+import { merged } from './core/merge-patch.ts';
+import { ALL_KINDS, type Json, KINDS, type Kind, type Live } from './core/objects.ts';
+import { encodeRelease } from './helm.ts';
+import type { ClusterReport } from './model.ts';
+import { ACCESS_REVIEWS } from './preflight.ts';
+
+export const CLUSTER_ID = 'eb1a0f710a991864';
+const ca = createCa('old');
+const [SERVER_CA, CLIENT_CA] = [ca.certificate, createCa('clients').certificate];
+
+export const tlsData = (...dnsNames: string[]): Json => ({
+  'tls.crt': btoa(serverIdentity(ca, { cluster: 'mydb', namespace: NAMESPACE }, { dnsNames }).certificate),
+  'ca.crt': btoa(SERVER_CA),
+});
+const ISSUED = tlsData('mydb.team-a.svc');
+
+export class World implements Site {
+  readonly namespace = NAMESPACE;
+  readonly version = '3.5.21';
+  readonly api = createFakeApi();
+  /** The verb, kind and name of each write of the command. */
+  readonly writes: string[] = [];
+  /** Throws to make a write fail. */
+  beforeWrite: (write: string) => void = () => {};
+  /** The check that fails for EtcdCluster `mydb` or `mydb-new`. */
+  blocked: string | undefined;
+  denied: string | undefined;
+  hasCertManager = true;
+  #now = NOW;
+
+  list<K extends Kind>(kind: K): Live<K>[] {
+    return this.api.store.list(KINDS[kind], NAMESPACE) as unknown as Live<K>[];
+  }
+
+  get<K extends Kind>(kind: K, name: string): Live<K> | undefined {
+    return this.list(kind).find(({ metadata }) => metadata.name === name);
+  }
+
+  /** Creates or patches an object without validation. */
+  set(kind: Kind, name: string, patch: Json): Stored<KubeObject> {
+    const body = merged(this.get(kind, name) ?? { metadata: { name, namespace: NAMESPACE } }, patch);
+    return this.api.store.put(KINDS[kind], JSON.parse(JSON.stringify(body))) as Stored<KubeObject>;
+  }
+
+  remove(kind: Kind, name: string): void {
+    this.api.store.forceRemove({ resource: KINDS[kind], namespace: NAMESPACE, name });
+  }
+
+  async create(one: Manifest): Promise<Stored<KubeObject>> {
+    const kind =
+      ALL_KINDS.find((key) => KINDS[key].kind === one.kind && apiVersionOf(KINDS[key]) === one.apiVersion) ??
+      assert.fail(one.kind);
+    const name = one.metadata?.name ?? '';
+    const stored = this.set(kind, name, one);
+    if (kind === 'certificate') this.#issue();
+    const spec = kind === 'statefulSet' ? this.get(kind, name)?.spec : undefined;
+    for (const pod of spec === undefined ? [] : PODS.keys().map((at) => `${name}-${at}`)) {
+      this.set('volume', `data-${pod}`, { spec: spec?.volumeClaimTemplates?.[0]?.spec });
+      const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: `data-${pod}` } }];
+      this.set(
+        'pod',
+        pod,
+        merged(spec?.template, { metadata: { ownerReferences: ownedBy(stored) }, spec: { volumes } }),
+      );
+    }
+    return stored;
+  }
+
+  #issue(): void {
+    for (const {
+      spec: { secretName: name },
+    } of this.list('certificate')) {
+      if (!this.get('secret', name))
+        this.set('secret', name, { data: { ...ISSUED, ...(name === 'client-ca' && { 'ca.crt': btoa(CLIENT_CA) }) } });
+    }
+  }
+
+  /** Advances a takeover by one stage. */
+  #operate(cluster: Live<'cluster'>): void {
+    const {
+      metadata: { name },
+      spec: { takeover, backup },
+    } = cluster;
+    if (takeover === undefined) return;
+    const before = this.get('quorum', name)?.status?.takingOver;
+    const report = (status: Json, type: string, reason?: string, message?: string): void => {
+      this.remove('quorum', name);
+      const { metadata } = this.set('quorum', name, {
+        metadata: { ownerReferences: ownedBy(cluster) },
+        spec: { takeover },
+      });
+      this.set('quorum', name, {
+        status: {
+          ...status,
+          observedGeneration: metadata.generation,
+          conditions: [{ type, status: 'True', reason, message }],
+        },
+      });
+    };
+    const pods = this.list('pod').filter(({ metadata }) => metadata.name.startsWith(`${takeover.statefulSet}-`));
+    const inPlace = takeover.mode === 'InPlace';
+    if (this.blocked !== undefined && name.startsWith('mydb')) report({}, 'Stalled', 'TakeoverBlocked', this.blocked);
+    else if (takeover.clusterID !== CLUSTER_ID)
+      report(
+        { takingOver: before, conditionDetails: [{ type: 'Stalled', clusterID: CLUSTER_ID }] },
+        'Stalled',
+        'TakeoverConsent',
+      );
+    else if (before === undefined)
+      report(
+        {
+          takingOver: {
+            size: 3,
+            inPlace,
+            awaitsSnapshot: backup !== undefined,
+            oldMembers: PODS.map((id) => ({ id })),
+          },
+        },
+        'Progressing',
+      );
+    else {
+      for (const { metadata } of pods)
+        this.set('pod', metadata.name, { metadata: { labels: adoptedVoterSelector(name) } });
+      const keeps = inPlace || takeover.keepOldMembers === true;
+      report({ takingOver: { size: 3, inPlace, oldMembers: keeps ? before.oldMembers : [] } }, 'Ready');
+      if (keeps || takeover.statefulSet === undefined || pods.length === 0) return;
+      assert.equal(
+        this.get('service', takeover.statefulSet)?.spec?.selector?.[LABELS.cluster],
+        name,
+        'clients were left behind',
+      );
+      this.set('statefulSet', takeover.statefulSet, { spec: { replicas: 0 } });
+      for (const { metadata } of pods) this.remove('pod', metadata.name);
+    }
+  }
+
+  tick(): void {
+    this.#now += 5_000;
+    this.#issue();
+    for (const cluster of this.list('cluster')) this.#operate(cluster);
+  }
+
+  #kube(): Kube {
+    const { kube } = this.api.server;
+    const writing = async <T>(what: string, write: () => Promise<T>): Promise<T> => {
+      this.beforeWrite(what);
+      this.writes.push(what);
+      return await write();
+    };
+    return {
+      ...kube,
+      create: (of, one) => writing(`create ${of.kind} ${one.metadata?.name}`, () => kube.create(of, one)),
+      mergePatch: (ref, patch, options) =>
+        writing(`patch ${ref.resource.kind} ${ref.name}`, () => kube.mergePatch(ref, patch, options)),
+      delete: (ref, options) => writing(`delete ${ref.resource.kind} ${ref.name}`, () => kube.delete(ref, options)),
+      list: (of, options) =>
+        of.group === 'cert-manager.io' && !this.hasCertManager
+          ? Promise.reject(new KubeError('NotServed', ''))
+          : kube.list(of, options),
+      dryRunCreate: async (of, one) => {
+        if (of.kind !== ACCESS_REVIEWS.kind) return await kube.dryRunCreate(of, one);
+        const { verb, resource } = (one as unknown as SelfSubjectAccessReview).spec.resourceAttributes ?? {};
+        return { ...one, status: { allowed: this.denied !== `${verb} ${resource}` } };
+      },
+    };
+  }
+
+  run(options: Json, user: User = {}, name?: string): ReturnType<typeof runAs> {
+    return runAs(
+      { server: { ...this.api.server, kube: this.#kube() } },
+      migrate,
+      { name, options },
+      { now: () => this.#now, whileWaiting: async () => this.tick(), ...user },
+    );
+  }
+
+  /** Runs with `--apply --yes --skip-backup -o json`, and returns the report about `mydb`. */
+  async apply(options: Json = {}, name?: string): Promise<ClusterReport & { readonly code: number }> {
+    const { code, output } = await this.run(
+      { apply: true, yes: true, skipBackup: true, ...options },
+      { output: 'json' },
+      name,
+    );
+    const { clusters } = JSON.parse(output.slice(output.search(/^\{$/m)));
+    return { code, ...clusters.find((one: ClusterReport) => one.name === 'mydb') };
+  }
+
+  /** Every object except the operator's, without what the API server assigns. */
+  state(): Json {
+    const isNoise = (key: string, value: unknown): boolean =>
+      ['uid', 'resourceVersion', 'generation', 'managedFields'].includes(key) ||
+      (key === 'annotations' && JSON.stringify(value) === '{}');
+    const entries = ALL_KINDS.filter((kind) => kind !== 'quorum').flatMap((kind) =>
+      this.list(kind).map((one) => [`${kind}/${one.metadata.name}`, one]),
+    );
+    return JSON.parse(
+      JSON.stringify(Object.fromEntries(entries), (key, value) => (isNoise(key, value) ? undefined : value)),
+    );
+  }
+}
+
+export const installRelease = (world: World, manifests: readonly Manifest[]): Promise<void> => {
+  const manifest = manifests.map((one) => `---\n# Source: etcd/templates/all.yaml\n${stringify(one)}`).join('');
+  const release = object(
+    'v1',
+    'Secret',
+    'sh.helm.release.v1.mydb.v1',
+    { data: { release: encodeRelease({ manifest }) } },
+    { labels: { owner: 'helm', name: 'mydb', version: '1' } },
+  );
+  return createAll(world, [...certificates(world), ...manifests, release]);
+};
+
+export const SETUPS = {
+  aenix: (world: World, clientCA?: string): Promise<void> =>
+    createAll(world, certificates(world, clientCA)).then(() => aenix(world, clientCA)),
+  bitnami: (world: World): Promise<void> => installRelease(world, bitnami(world)),
+  plain: (world: World): Promise<void> => createAll(world, plain(world)),
+  cozystack: (world: World): Promise<void> => cozystack(world, false),
+  adoptedByCozystack: (world: World): Promise<void> => cozystack(world, true),
+};
+
+export const worldWith = async (...setups: readonly ((world: World) => unknown)[]): Promise<World> => {
+  const world = new World();
+  for (const setup of setups) await setup(world);
+  // Lets the API server add its defaults.
+  for (const {
+    metadata: { name },
+  } of world.list('cluster'))
+    await world.api.server.kube.mergePatch({ resource: KINDS.cluster, namespace: NAMESPACE, name }, {});
+  return world;
+};
