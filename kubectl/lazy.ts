@@ -15,6 +15,7 @@ export { createArchive } from './cli/pack.ts';
 export { convertValues, looksLikeValues, normalizeHelmOutput } from './conversion/bitnami/values.ts';
 export { COREOS_VERSION } from './conversion/coreos/objects.ts';
 export { convert as convertObjects, OLD_VERSION } from './conversion/objects.ts';
+export { migrateClusters } from './migration/migrate.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
 export { simulateResume } from './simulate/resume.ts';
 export { type ClusterInput, RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';

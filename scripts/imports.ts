@@ -70,6 +70,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'program.ts',
     'commands',
     'lazy.ts',
+    'migration',
     'cli',
     'access',
     'conversion',

@@ -388,7 +388,10 @@ export class KubeError extends Error {
 
 /** Whether `error` is a KubeError with one of the given reasons, or with any reason if none is given. */
 export const isKubeError = (error: unknown, ...reasons: KubeErrorReason[]): error is KubeError =>
-  error instanceof KubeError && (reasons.length === 0 || reasons.includes(error.reason));
+  // Not instanceof, because the plugin's lazily loaded bundle has its own copy of the class.
+  error instanceof Error &&
+  error.name === 'KubeError' &&
+  (reasons.length === 0 || reasons.includes((error as KubeError).reason));
 
 export const REJECTION_REASONS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
 

@@ -4,10 +4,10 @@ import { parseAllDocuments } from 'yaml';
 import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
 import { bitnami, createAll, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
-import { MIGRATION } from './core/migration.ts';
-import type { Json } from './core/objects.ts';
-import { decodeRelease } from './helm.ts';
-import { POLICY_BINDINGS } from './preflight.ts';
+import { MIGRATION } from '../../migration/core/migration.ts';
+import type { Json } from '../../migration/core/objects.ts';
+import { decodeRelease } from '../../migration/helm.ts';
+import { POLICY_BINDINGS } from '../../migration/preflight.ts';
 import { CLUSTER_ID, installRelease, SETUPS, tlsData, type World, worldWith } from './world.fixture.ts';
 
 type Setup = (world: World) => unknown;

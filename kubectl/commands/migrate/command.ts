@@ -1,75 +1,6 @@
 /** `kubectl etcd migrate`, also installed as `etcd-migrate`: moves running etcd clusters to this operator. */
-import { plainText } from '../../../api/plain-text.ts';
-import { pluralize } from '../../../api/pluralize.ts';
-import { type Command, type CommandContext, serializeReport } from '../../cli/command.ts';
-import { CommandError } from '../../cli/command-error.ts';
-import { KINDS } from './core/objects.ts';
-import { OPTIONS, parseRequest, type Request } from './flags.ts';
-import { type ClusterReport, describeMigration, exitCode } from './model.ts';
-import type { Api } from './read.ts';
-import { encodeRecord } from './record.ts';
-import { runMigration } from './run.ts';
-import { type Candidate, describeError, nextStep, planFound, survey } from './survey.ts';
-import { clusterText } from './text.ts';
-
-const toSeconds = (ms: number): number => Math.round(ms / 100) / 10;
-
-const carryOut = async (
-  ctx: CommandContext,
-  api: Api,
-  request: Request,
-  { report, migration, found }: Candidate,
-): Promise<ClusterReport> => {
-  if (migration === undefined) return report;
-  const { namespace, name } = report;
-  const scope = { ...api, namespace };
-  const startedAt = ctx.now();
-  let last = '';
-  const progress = (text: string): void => {
-    if (text !== last)
-      ctx.printError(
-        plainText(`${toSeconds(ctx.now() - startedAt).toFixed(1)} s ${namespace}/${name}: ${text}`, 2_000),
-      );
-    last = text;
-  };
-  try {
-    let current = migration;
-    if (found !== undefined) {
-      // The prompt or the clusters before this one may have taken long, and an undo must restore today's objects.
-      const again = await planFound(scope, request, found);
-      if (again.migration === undefined) return again.report;
-      current = again.migration;
-      if (current.plan.mode !== migration.plan.mode)
-        return {
-          ...report,
-          stage: 'Refused',
-          says: ['The cluster has changed since the plan was printed. Run the command again.'],
-        };
-      await api.kube.create(KINDS.secret, encodeRecord(current, namespace), api.call);
-    }
-    const { stage, says, observed, snapshotMs } = await runMigration(
-      { ctx, scope, timeouts: request.timeouts, next: (o) => nextStep(request, o), progress },
-      current,
-    );
-    return {
-      ...describeMigration(namespace, observed.migration, observed.objects, request.undoes),
-      stage,
-      says: [says],
-      seconds: toSeconds(ctx.now() - startedAt),
-      snapshotSeconds: toSeconds(snapshotMs),
-    };
-  } catch (error) {
-    return { ...report, stage: ctx.signal.aborted ? 'Running' : 'Failed', says: [describeError(error)] };
-  }
-};
-
-const confirm = async (ctx: CommandContext, { undoes }: Request, count: number): Promise<boolean> => {
-  if (!ctx.canPrompt || ctx.output !== 'text') return false;
-  const answer = await ctx.ask(
-    `Type yes to ${undoes ? 'undo the migration of' : 'migrate'} ${pluralize(count, 'cluster')} (Enter cancels): `,
-  );
-  return answer?.trim() === 'yes';
-};
+import type { Command } from '../../cli/command.ts';
+import { OPTIONS, parseRequest } from './flags.ts';
 
 export const migrate: Command = {
   name: 'migrate',
@@ -84,47 +15,5 @@ Exit codes:
   1  The result is unknown, or the command was interrupted
   2  At least one cluster was refused or failed
   4  Not started: confirm at the prompt or pass --yes`,
-  run: async (ctx, args) => {
-    const request = parseRequest(args);
-    const { kube, namespace, deadlineMs } = await ctx.connect();
-    const api = { kube, call: { signal: ctx.signal, deadlineMs } };
-    const only = args.options.allNamespaces === true ? undefined : namespace;
-    const candidates = await survey(api, only, request);
-    const { toYaml } = await import('../../files/print.ts');
-    const print = (text: string): void => {
-      if (ctx.output === 'text') ctx.print(text);
-    };
-    if (candidates.length === 0) {
-      const named = args.name === undefined ? '' : ` named ${args.name}`;
-      const nothing = `Found no ${request.undoes ? `migration${named} to undo` : `cluster${named} to migrate`}${only === undefined ? '.' : ` in namespace ${only}. To search all namespaces, add -A.`}`;
-      // An undo that is run again has nothing left to find.
-      if (args.name !== undefined && !request.undoes) throw new CommandError(nothing);
-      print(nothing);
-    }
-    const clusters = candidates.map(({ report }) => report);
-    for (const report of clusters) print(clusterText(ctx.page, report, toYaml));
-    const pending = candidates.filter(({ migration }) => migration !== undefined);
-    if (
-      pending.length > 0 &&
-      request.applies &&
-      (args.options.yes === true || (await confirm(ctx, request, pending.length)))
-    ) {
-      for (const candidate of pending) {
-        if (ctx.signal.aborted) break;
-        const report = await carryOut(ctx, api, request, candidate);
-        clusters[candidates.indexOf(candidate)] = report;
-        print(`\n${clusterText(ctx.page, report, toYaml)}`);
-      }
-      if (clusters.length > 1)
-        print(
-          [...Map.groupBy(clusters, ({ stage }) => stage)]
-            .map(([stage, { length }]) => `${stage}: ${length}`)
-            .join(', '),
-        );
-    } else if (pending.length > 0) {
-      print(`Nothing was changed. To proceed${request.applies ? ' without a prompt, add --yes' : ', add --apply'}.`);
-    }
-    if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, { clusters }));
-    return ctx.signal.aborted ? 1 : exitCode(clusters, request.applies);
-  },
+  run: async (ctx, args) => (await import('../../lazy.ts')).migrateClusters(ctx, parseRequest(args)),
 };

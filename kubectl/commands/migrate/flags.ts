@@ -3,10 +3,10 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Command, CommandArgs } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { parseDuration } from '../../cli/duration.ts';
+import { SOURCES } from '../../migration/core/migration.ts';
+import type { Json } from '../../migration/core/objects.ts';
+import type { Request } from '../../migration/request.ts';
 import { isRecord, isString } from '../../util/fields.ts';
-import { type Settings, SOURCES, type Source } from './core/migration.ts';
-import type { Json } from './core/objects.ts';
-import type { Timeouts } from './run.ts';
 
 export const OPTIONS: NonNullable<Command['options']> = Object.entries({
   '-A, --all-namespaces': 'Find clusters in all namespaces',
@@ -107,15 +107,6 @@ const namespaceOf = (flag: string, given: unknown): string | undefined => {
   return namespace;
 };
 
-export type Request = {
-  readonly name: string | undefined;
-  readonly source: Source | undefined;
-  readonly applies: boolean;
-  readonly undoes: boolean;
-  readonly settings: Settings;
-  readonly timeouts: Timeouts;
-};
-
 export const parseRequest = ({ name, options }: CommandArgs): Request => {
   const mode = text(options.mode)?.toLowerCase().replace('-', '');
   const source = SOURCES.find((one) => one === options.source);
@@ -131,6 +122,8 @@ export const parseRequest = ({ name, options }: CommandArgs): Request => {
   return {
     name,
     source,
+    allNamespaces: options.allNamespaces === true,
+    isConfirmed: options.yes === true,
     applies: options.apply === true,
     undoes: options.undo === true,
     settings: {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { selected } from './core/network.ts';
-import type { Json } from './core/objects.ts';
+import { selected } from '../../migration/core/network.ts';
+import type { Json } from '../../migration/core/objects.ts';
 import { SETUPS, type World, worldWith } from './world.fixture.ts';
 
 /** Runs the command and ends it before its write number `at`, counted from 0. Returns whether it got that far. */

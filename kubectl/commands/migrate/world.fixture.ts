@@ -18,13 +18,13 @@ import {
   type Site,
 } from '../../../test/acceptance/migrate/sources.ts';
 import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
+import { merged } from '../../migration/core/merge-patch.ts';
+import { ALL_KINDS, type Json, KINDS, type Kind, type Live } from '../../migration/core/objects.ts';
+import { encodeRelease } from '../../migration/helm.ts';
+import { ACCESS_REVIEWS } from '../../migration/preflight.ts';
+import type { ClusterReport } from '../../migration/report.ts';
 import { createFakeApi, NAMESPACE, NOW, runAs, type User } from '../user.fixture.ts';
 import { migrate } from './command.ts';
-import { merged } from './core/merge-patch.ts';
-import { ALL_KINDS, type Json, KINDS, type Kind, type Live } from './core/objects.ts';
-import { encodeRelease } from './helm.ts';
-import type { ClusterReport } from './model.ts';
-import { ACCESS_REVIEWS } from './preflight.ts';
 
 export const CLUSTER_ID = 'eb1a0f710a991864';
 const ca = createCa('old');
@@ -76,7 +76,7 @@ export class World implements Site {
     const stored = this.set(kind, name, one);
     if (kind === 'certificate') this.#issue();
     const spec = kind === 'statefulSet' ? this.get(kind, name)?.spec : undefined;
-    for (const pod of spec === undefined ? [] : PODS.keys().map((at) => `${name}-${at}`)) {
+    for (const pod of spec === undefined ? [] : PODS.map((_, at) => `${name}-${at}`)) {
       this.set('volume', `data-${pod}`, { spec: spec?.volumeClaimTemplates?.[0]?.spec });
       const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: `data-${pod}` } }];
       this.set(

@@ -1,6 +1,6 @@
 /** JSON merge patches (RFC 7396), in which a plan records each edit and its inverse. */
-import { equalJson } from '../../../../api/equal-json.ts';
-import { isRecord } from '../../../util/fields.ts';
+import { equalJson } from '../../../api/equal-json.ts';
+import { isRecord } from '../../util/fields.ts';
 import type { Json } from './objects.ts';
 
 const asRecord = (value: unknown): Json => (isRecord(value) ? value : {});

@@ -1,6 +1,6 @@
 /** Makes the objects that the members still need outlive the old EtcdCluster, Helm release or GitOps application. */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import type { KubeObject, Stored } from '../../../../runtime/ports/kube.ts';
+import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
 import { certificateOf } from './certificates.ts';
 import { inverse } from './merge-patch.ts';
 import type { Edit, Plan, Planning } from './migration.ts';

@@ -1,12 +1,6 @@
 /** The kinds that a migration reads and writes, all within one namespace. */
 import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
-import {
-  apiVersionOf,
-  type KubeObject,
-  type Resource,
-  resources,
-  type Stored,
-} from '../../../../runtime/ports/kube.ts';
+import { apiVersionOf, type KubeObject, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 
 type Certificate = KubeObject & {
   readonly spec: {

@@ -1,5 +1,6 @@
 /** Finds the etcd clusters of a namespace that this operator does not manage. */
-import { LABELS } from '../../../../api/names.ts';
+import { isForeignMember } from '../../../api/foreign-member.ts';
+import { LABELS } from '../../../api/names.ts';
 import { etcdContainer } from './etcd-process.ts';
 import type { Source } from './migration.ts';
 import { all, find, type Live, type Objects } from './objects.ts';
@@ -8,11 +9,9 @@ export type Found = { readonly source: Source; readonly name: string };
 
 export const DISCOVERY_KINDS = ['aenixCluster', 'statefulSet', 'cluster', 'member'] as const;
 
-/** EtcdMembers of cozystack/etcd-operator have no Pod template. */
 export const foreignMembers = (objects: Objects, cluster: string): Live<'member'>[] =>
   all(objects, 'member').filter(
-    ({ metadata, spec }) =>
-      metadata.labels?.[LABELS.cluster] === cluster && spec?.template?.spec?.containers === undefined,
+    (member) => member.metadata.labels?.[LABELS.cluster] === cluster && isForeignMember(member),
   );
 
 /** The chart sets this variable even if the image comes from a mirror. */

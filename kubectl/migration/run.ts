@@ -1,8 +1,8 @@
-/** Carries out one migration: observe, take the next step, repeat. It keeps nothing but timers that is not in the cluster. */
-import { isKubeError, isRejection, isWebhookDown } from '../../../runtime/ports/kube.ts';
-import type { CommandContext } from '../../cli/command.ts';
-import { CommandError } from '../../cli/command-error.ts';
-import { describeForbidden } from '../../cli/task.ts';
+/** Carries out one migration: observe, take the next step, repeat. Only its timers are not stored in the cluster. */
+import { isKubeError, isRejection, isWebhookDown } from '../../runtime/ports/kube.ts';
+import type { CommandContext } from '../cli/command.ts';
+import { CommandError } from '../cli/command-error.ts';
+import { describeForbidden } from '../cli/task.ts';
 import { type Migration, recordName } from './core/migration.ts';
 import { find, type Id, idOf, type Objects, toObject } from './core/objects.ts';
 import { type Limit, type Observed, type Outcome, record, type Step, type Write } from './core/step.ts';
@@ -109,9 +109,10 @@ export const runMigration = async (
     let step: Step | undefined;
     try {
       // Polling reads only a few objects, so everything is read again before acting.
-      // The same goes for a deletion, which would cascade to a kept object that has regained its owner.
-      const intended = decide().do;
-      if (intended === 'Delete' || (isStale && intended !== 'Wait'))
+      // The same goes for deleting an owner, which would cascade to a kept object that refers to it again.
+      const intended = decide();
+      const deletesOwner = intended.do === 'Delete' && ['aenixCluster', 'member'].includes(intended.kind);
+      if (deletesOwner || (isStale && intended.do !== 'Wait'))
         [o, isStale] = [await observe(scope, o.migration), false];
       step = decide();
       if (step.do === 'Finish') {

@@ -1,6 +1,6 @@
 /** The plan of one migration, which is stored in the cluster before the first change. */
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import { GROUP } from '../../../../api/names.ts';
+import { GROUP } from '../../../api/names.ts';
 import type { Id, Json, Manifest, Objects } from './objects.ts';
 
 export const SOURCES = ['aenix', 'cozystack', 'bitnami', 'statefulset'] as const;

@@ -1,8 +1,8 @@
 /** Plans the migration of a StatefulSet, whether it came from etcd.aenix.io, Bitnami's chart or elsewhere. */
-import { clientServiceName } from '../../../../api/names.ts';
-import { omitUndefined } from '../../../../api/omit-undefined.ts';
-import type { KubeObject, Stored } from '../../../../runtime/ports/kube.ts';
-import { convert } from '../../convert/model.ts';
+import { clientServiceName } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
+import { convert } from '../../conversion/objects.ts';
 import type { Found } from './discover.ts';
 import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
 import { planKeeping, podDependencies } from './keep.ts';

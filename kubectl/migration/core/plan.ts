@@ -1,6 +1,6 @@
 /** Plans a migration from the objects of a namespace. Whether etcd itself can be taken over is for the operator to say. */
-import { MAX_CLUSTER_NAME_LENGTH, withNameSuffix } from '../../../../api/names.ts';
-import { omitUndefined } from '../../../../api/omit-undefined.ts';
+import { MAX_CLUSTER_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Found } from './discover.ts';
 import { merged } from './merge-patch.ts';
 import { type Plan, type Planning, recordName } from './migration.ts';

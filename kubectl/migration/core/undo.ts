@@ -1,5 +1,5 @@
 /** The next step of the way back, which also cleans up after a failed check. */
-import { ANNOTATIONS, LABELS } from '../../../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { MIGRATION } from './migration.ts';
 import { find, type Id, type Json, type Manifest, title } from './objects.ts';
 import { issuedSecrets } from './plan.ts';
@@ -20,7 +20,7 @@ import {
   wait,
 } from './step.ts';
 
-export const TOO_LATE =
+const TOO_LATE =
   'An old member has already been removed, so the migration cannot be undone. Use --apply to complete it.';
 
 const isCreated = ({ objects, migration }: Observed, { kind, name }: Id): boolean =>

@@ -1,10 +1,10 @@
 /** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
-import { FIXED_FLAGS, isValidOptionValue, parseFlag } from '../../../../api/etcd-options.ts';
-import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../../api/names.ts';
-import { omitUndefined } from '../../../../api/omit-undefined.ts';
-import { compare } from '../../../../api/quantity.ts';
-import { trackFields, withoutNulls } from '../../../util/fields.ts';
-import { convertClusterSpec, warnUnconverted } from '../../convert/cluster.ts';
+import { FIXED_FLAGS, isValidOptionValue, parseFlag } from '../../../api/etcd-options.ts';
+import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { compare } from '../../../api/quantity.ts';
+import { convertClusterSpec, warnUnconverted } from '../../conversion/aenix.ts';
+import { trackFields, withoutNulls } from '../../util/fields.ts';
 import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
 import { selected } from './network.ts';
@@ -58,6 +58,8 @@ export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly L
     p.warn(
       'The configuration file of the old members is not read. Pass its options with --spec and its certificates with --server-secret, --client-secret and --peer-secret.',
     );
+  if (etcd.flags['disaster-recovery'] === 'yes')
+    p.warn("The chart's snapshot CronJob is not converted. Use the --backup-* flags to keep taking snapshots.");
   // Only an image with upstream's tags can be assumed to be a mirror of upstream.
   const [repository, rest] = image.split(`:v${imageVersion(etcd.container)}`);
   if (rest !== '')

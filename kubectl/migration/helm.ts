@@ -3,7 +3,7 @@
  * live objects, so the annotation has to be added there as well.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { HELM_KEEP } from './core/keep.ts';
 import { isApplied, merged } from './core/merge-patch.ts';
 import type { Edit, Plan } from './core/migration.ts';
@@ -24,8 +24,8 @@ export const releaseEdit = async (
   { kept, target }: Plan,
 ): Promise<Edit> => {
   const [{ parseFirstDocument }, { toYaml }] = await Promise.all([
-    import('../../files/parse.ts'),
-    import('../../files/print.ts'),
+    import('../files/parse.ts'),
+    import('../files/print.ts'),
   ]);
   const release = decodeRelease(data?.release ?? '');
   // An edited document carries its original text in a comment, so that an undo restores it exactly.

@@ -1,8 +1,8 @@
 /** Keeps clients, old members and new members connected: the old Services and NetworkPolicies. */
 import type { ServicePort } from 'kubernetes-types/core/v1.js';
 import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
-import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../../api/names.ts';
-import { matchesSelector, type Selector } from '../../../../api/selectors.ts';
+import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../api/names.ts';
+import { matchesSelector, type Selector } from '../../../api/selectors.ts';
 import type { EtcdProcess } from './etcd-process.ts';
 import { edit } from './keep.ts';
 import { replacing } from './merge-patch.ts';

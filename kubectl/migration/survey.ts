@@ -1,7 +1,7 @@
 /** Finds the clusters to migrate and the migrations that have begun, and plans each without changing anything. */
-import { isKubeError } from '../../../runtime/ports/kube.ts';
-import { CommandError } from '../../cli/command-error.ts';
-import { describeForbidden } from '../../cli/task.ts';
+import { isKubeError } from '../../runtime/ports/kube.ts';
+import { CommandError } from '../cli/command-error.ts';
+import { describeForbidden } from '../cli/task.ts';
 import { nextApplyStep } from './core/apply.ts';
 import { DISCOVERY_KINDS, discover, type Found } from './core/discover.ts';
 import { MIGRATION, type Migration } from './core/migration.ts';
@@ -9,11 +9,11 @@ import { ALL_KINDS, KINDS, type Live, type Objects } from './core/objects.ts';
 import { planMigration, plannedSpec } from './core/plan.ts';
 import type { Observed, Step } from './core/step.ts';
 import { nextUndoStep } from './core/undo.ts';
-import type { Request } from './flags.ts';
-import { type ClusterReport, describeMigration } from './model.ts';
 import { preflight } from './preflight.ts';
 import { type Api, dnsNames, listObjects, type Scope } from './read.ts';
 import { decodeRecord } from './record.ts';
+import { type ClusterReport, describeMigration } from './report.ts';
+import type { Request } from './request.ts';
 import { observe } from './run.ts';
 
 export type Candidate = {

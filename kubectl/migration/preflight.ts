@@ -1,7 +1,7 @@
 /** Asks the API server whether it would accept the writes of a plan, so that none is denied halfway through. */
 import type { SelfSubjectAccessReview } from 'kubernetes-types/authorization/v1.js';
-import { isKubeError, isRejection, type Resource } from '../../../runtime/ports/kube.ts';
-import { describeForbidden } from '../../cli/task.ts';
+import { isKubeError, isRejection, type Resource } from '../../runtime/ports/kube.ts';
+import { describeForbidden } from '../cli/task.ts';
 import { type Plan, recordName } from './core/migration.ts';
 import { type Id, toObject } from './core/objects.ts';
 import { createdBy } from './core/plan.ts';

@@ -1,7 +1,7 @@
 /** Renders the plan and the result of one migration. */
-import { colourize, labelled, type Page, sanitize } from '../../util/terminal.ts';
+import { colourize, labelled, type Page, sanitize } from '../util/terminal.ts';
 import type { Source } from './core/migration.ts';
-import type { ClusterReport } from './model.ts';
+import type { ClusterReport } from './report.ts';
 
 const SOURCE_NAMES: Readonly<Record<Source, string>> = {
   aenix: 'etcd.aenix.io',

@@ -7,7 +7,7 @@ import {
   type KubeObject,
   type Resource,
   type Stored,
-} from '../../../runtime/ports/kube.ts';
+} from '../../runtime/ports/kube.ts';
 import type { Plan } from './core/migration.ts';
 import { type Id, KINDS, type Kind, type Live, type Objects } from './core/objects.ts';
 

@@ -1,6 +1,6 @@
 /** Stores a migration in a Secret, because it can contain a password and decides what the command writes. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { CommandError } from '../../cli/command-error.ts';
+import { CommandError } from '../cli/command-error.ts';
 import { MIGRATION, type Migration, PHASES, type Plan, recordName } from './core/migration.ts';
 import { ALL_KINDS, distinct, type Id, type Live } from './core/objects.ts';
 import { issuedSecrets } from './core/plan.ts';

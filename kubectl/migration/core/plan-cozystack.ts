@@ -1,5 +1,5 @@
 /** Plans the migration of a cluster of cozystack/etcd-operator, whose EtcdCluster and Services stay. */
-import { LABELS } from '../../../../api/names.ts';
+import { LABELS } from '../../../api/names.ts';
 import { peerFromNewCA } from './certificates.ts';
 import { type Found, foreignMembers } from './discover.ts';
 import { readProcess } from './etcd-process.ts';

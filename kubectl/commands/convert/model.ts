@@ -1,2 +1,0 @@
-export type { Conversion, Manifest } from '../../conversion/manifest.ts';
-export { convert, OLD_VERSION } from '../../conversion/objects.ts';
