@@ -821,6 +821,10 @@ export interface EtcdQuorumTakingOverOldMember {
    */
   ready?: boolean;
   /**
+   * Whether it has responded without the data of this cluster since its Pod became ready.
+   */
+  lostData?: boolean;
+  /**
    * When it stopped responding. Only with spec.takeover.statefulSet.
    */
   downSince?: string;
@@ -845,6 +849,10 @@ export interface EtcdQuorumTakingOver {
    * The value of spec.takeover.peerAutoTLS that was validated before the takeover started.
    */
   peerAutoTLS?: boolean;
+  /**
+   * The value of spec.takeover.service at that time. Only with spec.takeover.statefulSet.
+   */
+  service?: string;
   /**
    * Whether the old members are adopted in place, so that no new member is needed.
    */

@@ -1,7 +1,7 @@
 /** Composes the NetworkPolicy for `spec.networkPolicy`. */
 import type { NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer } from 'kubernetes-types/networking/v1.js';
 import type { EtcdClusterNetworkPolicy } from '../../api/generated/etcdcluster.gen.ts';
-import { clusterLabels, memberSelector, networkPolicyName, PORTS, snapshotSelector } from '../../api/names.ts';
+import { clusterLabels, LABELS, memberSelector, networkPolicyName, PORTS, snapshotSelector } from '../../api/names.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
 
@@ -13,6 +13,10 @@ const allow = (from: readonly NetworkPolicyPeer[], ...ports: number[]): NetworkP
 const inNamespace = (name: string): NetworkPolicyPeer => ({
   namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
 });
+
+/** The Pods of an adopted StatefulSet get the cluster's label, but keep their own application name. */
+const peerSelector = ({ name, spec }: Cluster): Record<string, string> =>
+  spec.takeover?.statefulSet === undefined ? memberSelector(name) : { [LABELS.cluster]: name };
 
 /** Kubelet probes need no rule, because a NetworkPolicy does not block traffic from the Pod's own node. */
 export const networkPolicy = (
@@ -31,7 +35,7 @@ export const networkPolicy = (
     podSelector: { matchLabels: memberSelector(cluster.name) },
     policyTypes: ['Ingress'],
     ingress: [
-      ...allow([{ podSelector: { matchLabels: memberSelector(cluster.name) } }], PORTS.client, PORTS.peer),
+      ...allow([{ podSelector: { matchLabels: peerSelector(cluster) } }], PORTS.client, PORTS.peer),
       ...allow([inNamespace(runtimeNamespace)], PORTS.client, PORTS.metrics),
       // A CA rotation only completes once the controller has seen the new certificate on every peer port.
       ...allow(cluster.spec.tls?.peer === undefined ? [] : [inNamespace(runtimeNamespace)], PORTS.peer),

@@ -265,12 +265,16 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
 
-  'scaleDownStatefulSet, removeFailedOldMember': { free: 'the first affects only members that have already left' },
-  'removeFailedOldMember, deleteLeftovers': { free: 'leftovers belong to no member that etcd lists' },
   'deleteLeftovers, unknownMembers': { free: 'leftovers belong to no member that etcd lists' },
-  'unknownMembers, replaceMember': {
-    both: () => observed(...BOOTSTRAPPED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
+  'unknownMembers, scaleDownStatefulSet': {
+    both: () => ({
+      ...withQuorum(withRemovedOldPod(), { spec: { takeover: { clusterID: 'c1', statefulSet: 'mydb' } } }),
+      oldPods: [],
+      membership: observed('formed c1', 'list 7-zzzzz=f1').membership,
+    }),
   },
+  'scaleDownStatefulSet, removeFailedOldMember': { free: 'the first affects only members that have already left' },
+  'removeFailedOldMember, replaceMember': { free: 'each removes a failed voter only if the others keep quorum' },
   'replaceMember, scale': { both: () => observed(...BOOTSTRAPPED, 'want 5', voter(0), voter(1), DEAD) },
   'scale, removeStandIn': { free: 'both remove a surplus member, one at a time' },
   'removeStandIn, removeOldMembers': {
@@ -385,7 +389,7 @@ const withRemovedOldPod = (): Observed => {
     name: 'mydb-1',
     uid: 'p',
     ordinal: 1,
-    ip: undefined,
+    ips: [],
     subdomain: 'mydb',
     cluster: 'demo',
     role: 'voter',

@@ -179,14 +179,14 @@ export const PHASES: readonly Phase[] = [
     clearSpaceAlarm,
   }),
   phase('members', isListedWithoutOperation, {
-    // Stops the Pod of a removed old member before the next one is removed.
-    scaleDownStatefulSet,
-    // scale waits for every old member to respond.
-    removeFailedOldMember,
     // scale needs a slot without leftover Pods and volumes.
     deleteLeftovers,
     // The rules below must not add or replace a member while etcd lists one that has no EtcdMember.
     unknownMembers,
+    // Stops the Pod of a removed old member before the next one is removed.
+    scaleDownStatefulSet,
+    // scale waits for every old member to respond.
+    removeFailedOldMember,
     // etcd rejects adding a member while a voter is unreachable, so the lost voter is removed first.
     replaceMember,
     // Also adds the stand-in that a serving member needs before it is replaced.

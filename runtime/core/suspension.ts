@@ -1,4 +1,5 @@
 /** Limits the planner's rules while `spec.suspend` is set. A rule that is not listed here is not evaluated. */
+
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { checkPassword, isReplacingData } from './certificates/passwords.ts';
 import { useCertificates } from './certificates/rules.ts';
@@ -9,6 +10,7 @@ import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients } from './members/identity.ts';
 import { dataLost, quorumLost, waitForMemberList } from './quorum-loss/quorum.ts';
+import { takeOver } from './takeover/begin.ts';
 import { labelOldPods } from './takeover/stateful-set.ts';
 import { waitForMembers } from './updates/rules.ts';
 
@@ -27,6 +29,7 @@ const ACTING: ReadonlySet<Rule<never>> = new Set([
 
 /** The status depends on what these rules find, but their actions are left out. */
 const REPORTING: ReadonlySet<Rule<never>> = new Set([
+  takeOver,
   foreignMembers,
   useCertificates,
   checkPassword,
@@ -46,6 +49,8 @@ export const evaluateWhileSuspended = (rule: Rule, s: ClusterState): Step | unde
   if ((rule === openToClients || rule === lockConfig) && isReplacingData(s.quorum?.status)) return undefined;
   if (ACTING.has(rule)) return rule.evaluate(s);
   const step = REPORTING.has(rule) ? rule.evaluate(s) : undefined;
+  // This only writes a lost record again, without which the old members could not be observed.
+  if (step?.do === 'BeginTakeover' && s.clusterID !== undefined) return step;
   if (step?.do === 'BeginRecovery')
     return {
       do: 'AskHuman',

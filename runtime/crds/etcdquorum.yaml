@@ -398,6 +398,7 @@ spec:
                     since: {type: string, format: date-time, description: When the takeover started.}
                     size: {type: integer, format: int32, description: Number of members at that time.}
                     peerAutoTLS: {type: boolean, description: The value of spec.takeover.peerAutoTLS that was validated before the takeover started.}
+                    service: {type: string, description: The value of spec.takeover.service at that time. Only with spec.takeover.statefulSet.}
                     inPlace: {type: boolean, description: 'Whether the old members are adopted in place, so that no new member is needed.'}
                     revision: {type: string, description: A revision that all old members have reached. One with a lower revision has lost its data.}
                     awaitsSnapshot: {type: boolean, description: Whether the first snapshot has yet to be stored. Only with spec.takeover.statefulSet.}
@@ -440,6 +441,7 @@ spec:
                           name: {type: string, description: etcd member name.}
                           pod: {type: string, description: Name of its Pod. Only with spec.takeover.statefulSet.}
                           ready: {type: boolean, description: Whether it serves clients through the client Service. Only with spec.takeover.statefulSet.}
+                          lostData: {type: boolean, description: Whether it has responded without the data of this cluster since its Pod became ready.}
                           downSince: {type: string, format: date-time, description: When it stopped responding. Only with spec.takeover.statefulSet.}
                 downgradableTo: {type: string, description: "Lower minor version, such as 3.5, to which etcd has migrated every member's data. Members are downgraded only after this is set."}
                 bootstrap:

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import { LABELS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { assertReplaced, OLD_PODS, untilReplaced } from './adoption-scenarios.ts';
@@ -12,6 +13,8 @@ const test = (name: string, run: (harness: Harness) => Promise<void>, setup = (h
   it(name, async () => void (await runScenario({ name, setup, run })));
 
 const condition = ({ quorum }: Harness, type: string) => quorum?.status?.conditions?.find((one) => one.type === type);
+
+const clientOf = ({ etcd }: Harness, pod: string) => etcd.clients.dial({ url: urlOf(pod) });
 
 const assertStillAdopted = async (harness: Harness): Promise<void> => {
   assert.equal(harness.quorum?.status?.takingOver?.inPlace, true);
@@ -116,6 +119,8 @@ describe('members that are adopted in place', () => {
     await harness.advance(700_000);
     assert.equal(condition(harness, 'Degraded')?.reason, 'OldMemberDown');
     await assertStillAdopted(harness);
+    for (const name of ['mydb-0', 'mydb-1']) harness.etcd.kill(urlOf(name));
+    await harness.until((now) => condition(now, 'Available')?.status === 'Unknown', 'availability is unknown');
   });
 
   test('get no clients after bootstrapping an empty cluster with the same ID', async (harness) => {
@@ -125,7 +130,78 @@ describe('members that are adopted in place', () => {
     }
     harness.etcd.bootstrap(3, undefined, 'mydb-');
     await harness.until((now) => condition(now, 'Available')?.reason === 'QuorumLost', 'the loss is reported');
+    for (let writes = 0; writes < 5; writes++) await clientOf(harness, 'mydb-0').put('new', Buffer.from('x'));
+    await harness.advance(30_000);
+    assert.match(condition(harness, 'Available')?.message ?? '', /revision 2 is missing in mydb-0, mydb-1, mydb-2/);
     assert.deepEqual(routedPods(harness), []);
+  });
+
+  test('are reported when one has no leader, although its Pod is ready', async (harness) => {
+    harness.etcd.partition([urlOf('mydb-2')]);
+    await harness.until((now) => condition(now, 'Degraded')?.message === 'mydb-2: it has no leader', 'it is reported');
+    assert.equal(harness.quorum?.status?.members, '2/3');
+  });
+
+  test('are not scaled down while etcd lists a member that a user has added', async (harness) => {
+    await clientOf(harness, 'mydb-0').memberAddLearner(['http://mydb-3:2380']);
+    breakOldPod(harness, 'mydb-2', 'Error');
+    await harness.advance(120_000);
+    assert.equal(harness.get(resources.statefulsets, 'mydb')?.spec?.replicas, 3);
+    assert.equal(condition(harness, 'Stalled')?.reason, 'MemberListUnknownMember');
+  });
+
+  test('include one that was repaired by hand and has a new ID', async (harness) => {
+    harness.edit({ suspend: true });
+    await harness.advance(10_000);
+    const client = clientOf(harness, 'mydb-0');
+    await client.memberRemove((await clientOf(harness, 'mydb-1').status()).memberId);
+    await harness.advance(70_000);
+    await client.memberAddLearner(['http://mydb-1:2380']);
+    const configFile = [
+      'name: mydb-1',
+      'data-dir: /data',
+      'initial-advertise-peer-urls: http://mydb-1:2380',
+      `advertise-client-urls: ${urlOf('mydb-1')}`,
+      `listen-client-urls: ${urlOf('mydb-1')}`,
+      'listen-metrics-urls: http://mydb-1:2381',
+      `initial-cluster: ${OLD_PODS.map((name) => `${name}=http://${name}:2380`)}`,
+      'initial-cluster-state: existing',
+    ].join('\n');
+    harness.etcd.start({ disk: 'emptied', version: '3.6.16', configFile });
+    await client.memberPromote((await clientOf(harness, 'mydb-1').status()).memberId);
+    harness.edit({ suspend: null });
+    await harness.settled();
+    await assertStillAdopted(harness);
+    assert.deepEqual(routedPods(harness), OLD_PODS);
+  });
+
+  test('get the full time to recover after a suspension, and are repaired even if the record was lost', async (harness) => {
+    harness.edit({ suspend: true });
+    breakOldPod(harness, 'mydb-2', 'Error');
+    harness.remove(resources.etcdquorums, CLUSTER);
+    await harness.advance(120_000);
+    assert.equal(condition(harness, 'Degraded')?.reason, 'OldMemberDown');
+    harness.edit({ suspend: null });
+    await harness.advance(30_000);
+    await assertStillAdopted(harness);
+    await untilReplaced(harness);
+    await assertReplaced(harness);
+  });
+
+  test('keep getting clients after spec.takeover is removed', async (harness) => {
+    harness.edit({ takeover: null });
+    await harness.advance(10_000);
+    putOldPod(harness, 'mydb-1');
+    await harness.until((now) => routedPods(now).length === 3, 'the Pod is labelled');
+    assert.equal(condition(harness, 'Stalled')?.reason, 'TakeoverConsent');
+  });
+
+  test('are admitted as peers by spec.networkPolicy', async (harness) => {
+    harness.edit({ networkPolicy: {} });
+    await harness.advance(10_000);
+    const kind = { ...resources.pods, group: 'networking.k8s.io', plural: 'networkpolicies', kind: 'NetworkPolicy' };
+    const [peers] = (harness.store.list(kind, NAMESPACE)[0] as NetworkPolicy).spec?.ingress ?? [];
+    assert.deepEqual(peers?.from, [{ podSelector: { matchLabels: { [LABELS.cluster]: CLUSTER } } }]);
   });
 
   test('are defragmented on request, the leader last', async (harness) => {
@@ -143,7 +219,7 @@ describe('members that are adopted in place', () => {
   });
 
   test('accept writes again after a NOSPACE alarm that defragmentation can end', async (harness) => {
-    const client = harness.etcd.clients.dial({ url: urlOf('mydb-0') });
+    const client = clientOf(harness, 'mydb-0');
     for (const name of OLD_PODS) harness.etcd.fragment(name, 2n << 30n);
     harness.etcd.raiseAlarm((await client.status()).memberId, 'NOSPACE');
     await harness.until(async () => (await client.status()).errors.length === 0, 'the alarm is disarmed');

@@ -250,7 +250,7 @@ export const createHarness = ({
 
   /** The client URLs of all running processes. */
   const running = (): string[] =>
-    ownPods().flatMap(({ status, metadata }) =>
+    list(resources.pods).flatMap(({ status, metadata }) =>
       status?.podIP === undefined || etcd.process(kubelet.clientURL(metadata.name))?.running !== true
         ? []
         : [kubelet.clientURL(metadata.name)],
@@ -283,9 +283,6 @@ export const createHarness = ({
       namespaceObject?.metadata.deletionTimestamp !== undefined
     );
   };
-
-  /** The fake kubelets do not run the Pods of old members. */
-  const ownPods = () => list(resources.pods).filter(({ spec }) => spec?.nodeName !== 'another');
 
   /** Runs before the controller deletes a volume, and checks that etcd no longer lists its member. */
   const checkVolumeDeletion = async (name: string): Promise<void> => {
@@ -322,7 +319,7 @@ export const createHarness = ({
 
   const checkInvariants = async (): Promise<void> => {
     const withLeader = new Set<string>();
-    for (const pod of ownPods()) {
+    for (const pod of list(resources.pods)) {
       const url = pod.status?.podIP === undefined ? '' : kubelet.clientURL(pod.metadata.name);
       if (etcd.process(url)?.running !== true) continue;
       const status = await etcd.clients
@@ -342,7 +339,7 @@ export const createHarness = ({
     const ownerUIDs = [...withLeader].map((one) => one.split(' ')[0]);
     if (new Set(ownerUIDs).size < ownerUIDs.length)
       violations.push(`two clusters are running under one EtcdCluster: ${[...withLeader].join(', ')}`);
-    violations.push(...findUntrustedCertificates(ownPods(), kubelet));
+    violations.push(...findUntrustedCertificates(list(resources.pods), kubelet));
     const found = await membership();
     const learners = found?.members.filter(({ isLearner }) => isLearner).length ?? 0;
     if (learners > 1) violations.push(`${learners} learners at once`);

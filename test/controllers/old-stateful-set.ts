@@ -22,7 +22,11 @@ export const putOldPod = (harness: Harness, name: string): void => {
       containers: [],
       volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }],
     },
-    status: { phase: 'Running', podIP: name, conditions: [{ type: 'Ready', status: 'True' }] },
+    status: {
+      phase: 'Running',
+      podIPs: [{ ip: 'of another family' }, { ip: name }],
+      conditions: [{ type: 'Ready', status: 'True' }],
+    },
   });
 };
 

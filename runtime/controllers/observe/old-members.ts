@@ -87,9 +87,10 @@ export const trustedOldMembers = (
  * so only the revision shows that the data is gone.
  */
 const checkRevision = (quorum: ObservedQuorum | undefined, member: ObservedOldMember): ObservedOldMember => {
-  const reached = BigInt(quorum?.status.takingOver?.revision ?? 0);
-  return member.etcd.known && member.etcd.value.revision < reached
-    ? { ...member, hasLostData: true, etcd: unknown(`it no longer has revision ${reached}`) }
+  const { revision = '0', oldMembers = [] } = quorum?.status.takingOver ?? {};
+  const wasLost = oldMembers.some(({ pod, lostData }) => pod === member.name && lostData === true);
+  return member.etcd.known && (wasLost || member.etcd.value.revision < BigInt(revision))
+    ? { ...member, hasLostData: true, etcd: unknown(`it has lost revision ${revision}`) }
     : member;
 };
 

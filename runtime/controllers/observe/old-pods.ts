@@ -13,7 +13,7 @@ const observedOldPod = (ctx: ControllerContext, pod: Stored<Pod>, ordinal: numbe
     name: metadata.name,
     uid: metadata.uid,
     ordinal,
-    ip: status?.podIP,
+    ips: (status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []),
     subdomain: spec?.subdomain,
     deleting: isDeleting(ctx, pod),
     ready: status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true,

@@ -368,7 +368,9 @@ export type ObservedOldMember = {
 };
 
 /** A Pod of the StatefulSet in `spec.takeover.statefulSet`. */
-export type ObservedOldPod = Pick<ObservedPod, 'name' | 'uid' | 'ip' | 'deleting' | 'ready'> & {
+export type ObservedOldPod = Pick<ObservedPod, 'name' | 'uid' | 'deleting' | 'ready'> & {
+  /** One address per IP family. */
+  readonly ips: readonly string[];
   readonly ordinal: number;
   readonly subdomain: string | undefined;
   /** The values of this operator's labels. */

@@ -21,7 +21,8 @@ export const isBeforeTakeover = (quorum: ObservedQuorum | undefined): boolean =>
   quorum !== undefined && mayHaveOldMembers(quorum) && quorum.status.takingOver === undefined;
 
 /** The Service that selects the old members. cozystack/etcd-operator names it after the cluster. */
-export const oldService = ({ spec }: ObservedQuorum, cluster: string): string => spec.takeover?.service ?? cluster;
+export const oldService = ({ spec, status }: ObservedQuorum, cluster: string): string =>
+  spec.takeover?.service ?? status.takingOver?.service ?? cluster;
 
 /** The old members that etcd still lists. Empty if the member list is unknown. */
 export const listedOldMembers = ({ quorum, observed }: ClusterState): readonly EtcdMember[] => {

@@ -15,7 +15,9 @@ export type StatefulSetMember = {
   readonly healthy: boolean;
   /** Whether its Pod responds, but not with the cluster's data. */
   readonly hasWrongData: boolean;
-  /** Whether the client Service routes to it. */
+  /** Whether it responds without a leader while the others have one. Its Pod may have no probe that shows this. */
+  readonly isPartitioned: boolean;
+  /** Whether the client Service routes to it and it is not known to be unusable. */
   readonly serving: boolean;
   readonly downSince: string | undefined;
 };
@@ -37,7 +39,10 @@ export const statefulSetMembers = (s: ClusterState): readonly StatefulSetMember[
       const hasWrongData =
         endpoint?.hasLostData === true ||
         (endpoint?.etcd.known === true && endpoint.etcd.value.clusterId !== s.clusterID);
-      const serving = pod?.ready === true && !pod.deleting && pod.role === ROLE_VOTER && !hasWrongData;
+      const isPartitioned =
+        membership.known && endpoint?.etcd.known === true && endpoint.etcd.value.leaderId === undefined;
+      const serving =
+        pod?.ready === true && !pod.deleting && pod.role === ROLE_VOTER && !hasWrongData && !isPartitioned;
       const healthy = healthyOldMember(s, id) !== undefined;
       return {
         id,
@@ -46,6 +51,7 @@ export const statefulSetMembers = (s: ClusterState): readonly StatefulSetMember[
         pod,
         healthy,
         hasWrongData,
+        isPartitioned,
         serving,
         downSince,
       };
@@ -54,5 +60,8 @@ export const statefulSetMembers = (s: ClusterState): readonly StatefulSetMember[
 };
 
 /** An unresponsive member whose Pod is ready is not down, because it may only be cut off from the controller. */
-export const isDown = ({ healthy, pod, hasWrongData }: StatefulSetMember): boolean =>
-  hasWrongData || (!healthy && (pod?.ready !== true || pod.deleting));
+export const isDown = ({ healthy, pod, hasWrongData, isPartitioned }: StatefulSetMember): boolean =>
+  hasWrongData || isPartitioned || (!healthy && (pod?.ready !== true || pod.deleting));
+
+export const isOutOfMemory = ({ pod }: StatefulSetMember): boolean =>
+  pod?.containers.some(({ ready, lastExit }) => !ready && lastExit?.reason === 'OOMKilled') === true;

@@ -1,6 +1,8 @@
 /** Invariants for taking over an existing cluster. */
+
 import { isHealthy, listedOldMembers, mayOldMembersRun, oldMemberPod } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
+import { findUnknownMembers } from '../cluster/unknown-members.ts';
 import { allPods, forSteps, type Invariant, MEMBER_LIST_UNKNOWN, stillExist } from './invariant.ts';
 
 const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec.takeover?.clusterID;
@@ -21,6 +23,7 @@ export const takenOverWithConsent: Invariant = {
       mayOldMembersRun(s) ? 'old members may keep running alongside the recovered cluster' : undefined,
     ScaleDownStatefulSet: (s, { pods }) => {
       if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
+      if (findUnknownMembers(s).length > 0) return 'etcd lists a member that may run in one of its other Pods';
       const listed = listedOldMembers(s).find(({ id, name }) =>
         pods.some((pod) => pod.name === (oldMemberPod(s, id) ?? name)),
       );

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
 import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { isHealthy, listedOldMembers, oldMemberStatuses } from '../cluster/old-members.ts';
+import { isAdopted, isHealthy, listedOldMembers, oldMemberStatuses } from '../cluster/old-members.ts';
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
@@ -175,6 +175,7 @@ export const isUnwanted = (s: ClusterState, { member }: Slot): boolean =>
   s.clusterID !== undefined &&
   s.quorum !== undefined &&
   s.quorum.status.operation === undefined &&
+  !isAdopted(s) &&
   s.occupied.length >= s.quorum.spec.replicas + surgeSize(s) &&
   !member.deleting &&
   [...member.pods, ...member.volumes].every(({ deleting }) => deleting);

@@ -13,9 +13,15 @@ import type { Step } from '../cluster/steps.ts';
 export const OLD_MEMBERS_FIRST =
   'restart the old members of the takeover, because they may have the latest data. If they are permanently lost, delete their StatefulSet and Pods but keep spec.takeover, and this message will then explain how to recover without them';
 
+/** How long a StatefulSet gets to recreate its Pods before they count as deleted. */
+const RECREATION_MS = 60_000;
+
 /** Whether old members may hold the only copy of the data. Adopted ones are given up by deleting their Pods. */
-export const mayOldMembersHaveData = (s: Unlisted): boolean =>
-  hasOldMembers(s) && (oldStatefulSet(s) === undefined || mayOldMembersRun(s));
+export const mayOldMembersHaveData = (s: Unlisted): boolean => {
+  const since = s.quorum.status.loss?.since;
+  const isRecent = since === undefined || s.observed.now - Date.parse(since) < RECREATION_MS;
+  return hasOldMembers(s) && (oldStatefulSet(s) === undefined || mayOldMembersRun(s) || isRecent);
+};
 
 const suggestRemedy = (s: Unlisted, unreachable: readonly string[]): string => {
   if (s.occupied.length === 0 && oldStatefulSet(s) === undefined)
@@ -42,6 +48,14 @@ export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
     ({ id, serving }) => serving && old.some((one) => one.id === id && one.answer === undefined),
   );
   if (withLeader + cutOff.length >= majority(all.length)) return undefined;
+  const emptied = statefulSetMembers(s).flatMap(({ name, hasWrongData }) => (hasWrongData ? [name] : []));
+  if (emptied.length >= majority(all.length)) {
+    return wait(
+      'QuorumLost',
+      `the data up to revision ${s.quorum.status.takingOver?.revision} is missing in ${emptied.join(', ')}, so clients are kept away. Put the right volumes back, or delete the StatefulSet to recover from a snapshot. To accept the present data instead, delete EtcdQuorum ${s.observed.cluster}`,
+      RETRY_MS,
+    );
+  }
   const unreachable = all.filter(({ answer }) => answer === undefined).map(({ name }) => name);
   return wait(
     'QuorumLost',

@@ -1,16 +1,17 @@
 /** Reports the state of the old members that run in the StatefulSet of a takeover. */
 import { knownOr } from '../cluster/fact.ts';
 import { isAdopted } from '../cluster/old-members.ts';
-import { type StatefulSetMember, statefulSetMembers } from '../cluster/old-pods.ts';
+import { isOutOfMemory, type StatefulSetMember, statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState } from '../cluster/state.ts';
 
-const describeProblem = (s: ClusterState, { name, pod, hasWrongData }: StatefulSetMember): string | undefined => {
+const describeProblem = (s: ClusterState, member: StatefulSetMember): string | undefined => {
+  const { name, pod, hasWrongData, isPartitioned } = member;
   if (hasWrongData) return "it runs without the cluster's data";
   if (pod === undefined) return 'its Pod is missing';
   if (pod.deleting) return 'its Pod is terminating';
-  if (pod.containers.some(({ ready, lastExit }) => !ready && lastExit?.reason === 'OOMKilled'))
-    return 'it ran out of memory; raise spec.resources.limits.memory';
+  if (isOutOfMemory(member)) return 'it ran out of memory; raise spec.resources.limits.memory';
   if (!pod.ready) return 'its Pod is not ready';
+  if (isPartitioned) return 'it has no leader';
   const endpoint = knownOr(s.observed.oldMembers, []).find((one) => one.name === name);
   if (endpoint === undefined) return 'it is not an endpoint of the Service in spec.takeover';
   return endpoint.etcd.known ? undefined : `it does not respond to the operator (${endpoint.etcd.why})`;

@@ -164,7 +164,7 @@ const phaseOfCurrentChange = (s: ClusterState): Phase => {
  */
 export const phaseInService = (s: ClusterState, down: readonly Slot[], problemMembers: ReadonlySet<string>): Phase => {
   const { operation } = s.quorum?.status ?? {};
-  if (s.occupied.length === 0 && isAdopted(s)) return 'Running';
+  if (s.occupied.length === 0 && (isAdopted(s) || (isSuspended(s) && hasOldMembers(s)))) return 'Running';
   // Crossplane recreates the missing EtcdMembers. During a takeover, the old members are serving.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';
   if (down.some(({ member }) => problemMembers.has(member.name))) return 'Degraded';

@@ -47,6 +47,9 @@ const available = (state: State): ConditionValue => {
     // With mutual TLS, the members may be rejecting only the controller's certificate.
     return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
   }
+  // The Pods of a StatefulSet may be ready whatever the state of etcd.
+  if (serving > 0 && s.occupied.length === 0 && phase === 'Degraded' && !s.observed.membership.known)
+    return { ...notReadyCause, status: 'Unknown' };
   // A second member votes as soon as it is promoted, which is a moment before its Pod is ready.
   const isPromoting = s.quorum?.status.operation?.kind === 'AddMember' && phase !== 'Degraded';
   const voting = isPromoting ? s.occupied.filter((slot) => slot.serving || isHealthyVoter(slot)).length : serving;

@@ -86,6 +86,10 @@ export const takeOver: Rule<Recorded> = {
     if (spec.takeover === undefined || !mayHaveOldMembers(s.quorum)) return undefined;
     if (isResuming(s)) return undefined;
     const own = allPods(s).length + allVolumes(s).length;
+    // Adopted members have passed the checks before, and must stay managed even if one of them is down now.
+    const wasAdopted = s.observed.oldPods?.some(({ cluster }) => cluster === s.observed.cluster) === true;
+    const readopted = wasAdopted && s.slots.length > 0 ? recordAgain(s) : undefined;
+    if (readopted !== undefined) return readopted;
     if (own + s.occupied.length > 0) {
       const again = recordAgain(s);
       if (again !== undefined || s.clusterID !== undefined) return again;

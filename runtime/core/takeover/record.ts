@@ -1,14 +1,16 @@
 /** Builds the record of a takeover in the EtcdQuorum's status. */
+
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { currentSpec, type TakeoverRecord, toAdoptedSpec } from '../cluster/adopted-spec.ts';
-import { isAdopted, listedOldMembers, oldMemberStatuses } from '../cluster/old-members.ts';
+import { isAdopted, listedOldMembers, oldMemberPod, oldMemberStatuses } from '../cluster/old-members.ts';
 import { isDown, statefulSetMembers } from '../cluster/old-pods.ts';
-import type { ClusterState } from '../cluster/state.ts';
+import { type ClusterState, isSuspended } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
+import { findUnknownMembers } from '../cluster/unknown-members.ts';
 import { snapshotSources } from '../members/first-snapshot.ts';
 
 export const initialRecord = (s: ClusterState, { clusterID, oldMembers }: StepOf<'BeginTakeover'>): TakeoverRecord => {
-  const { peerAutoTLS, statefulSet: name, snapshotFirst } = s.quorum?.spec.takeover ?? {};
+  const { peerAutoTLS, statefulSet: name, service, snapshotFirst } = s.quorum?.spec.takeover ?? {};
   const { now, oldPods = [], members } = s.observed;
   const record = {
     clusterID,
@@ -19,11 +21,16 @@ export const initialRecord = (s: ClusterState, { clusterID, oldMembers }: StepOf
   };
   // The checks are skipped when a lost record is written again, so the StatefulSet must be confirmed by its Pods.
   if (name === undefined || oldPods.length === 0) return record;
+  // If the record was lost while new members were joining, the spec that the old ones match is unknown.
   const [member] = s.occupied.length === 0 ? members : [];
   return {
     ...record,
+    ...omitUndefined({ service }),
     statefulSet: { name, replicas: Math.max(record.size, ...oldPods.map(({ ordinal }) => ordinal + 1)) },
-    ...(member && { adoptedSpec: toAdoptedSpec(member), ...omitUndefined({ awaitsSnapshot: snapshotFirst }) }),
+    ...(member && {
+      adoptedSpec: toAdoptedSpec(member),
+      ...omitUndefined({ awaitsSnapshot: s.clusterID === undefined ? snapshotFirst : undefined }),
+    }),
   };
 };
 
@@ -35,9 +42,34 @@ const commonRevision = (s: ClusterState): string | undefined => {
     : undefined;
 };
 
+const remainingMembers = (s: ClusterState, { oldMembers }: TakeoverRecord): TakeoverRecord['oldMembers'] => {
+  // Otherwise the slowest member to return from an outage or from maintenance would be removed at once.
+  const countsDowntime = s.observed.membership.known && !isSuspended(s);
+  return statefulSetMembers(s).map((member) => {
+    const { id, name: pod, serving: ready, downSince = new Date(s.observed.now).toISOString() } = member;
+    const { name = pod, lostData } = oldMembers.find((one) => one.id === id) ?? {};
+    return {
+      id,
+      name,
+      pod,
+      ready,
+      // Clients of the headless Service may write until an emptied cluster passes the recorded revision.
+      ...((member.hasWrongData || (lostData === true && member.pod?.ready === true)) && { lostData: true }),
+      ...(isDown(member) && countsDowntime && { downSince }),
+    };
+  });
+};
+
+/** Members that a user or a start script has added again, under a new ID, in a Pod of the StatefulSet. */
+const rejoinedMembers = (s: ClusterState): TakeoverRecord['oldMembers'] =>
+  findUnknownMembers(s).flatMap(({ id, name, isLearner }) => {
+    const pod = s.observed.oldPods?.find((one) => one.name === oldMemberPod(s, id));
+    return pod === undefined || isLearner ? [] : [{ id, name, pod: pod.name }];
+  });
+
 const withStatefulSet = (s: ClusterState, before: TakeoverRecord): TakeoverRecord => {
   const { inPlace: _, awaitsSnapshot, ...record } = before;
-  const { now, firstSnapshot, membership } = s.observed;
+  const { firstSnapshot, membership } = s.observed;
   const inPlace = isAdopted(s);
   const isWaiting =
     awaitsSnapshot === true && s.quorum?.spec.takeover?.snapshotFirst === true && firstSnapshot?.phase !== 'Complete';
@@ -51,14 +83,7 @@ const withStatefulSet = (s: ClusterState, before: TakeoverRecord): TakeoverRecor
       adoptedSpec: inPlace ? record.adoptedSpec && currentSpec(s, record.adoptedSpec) : undefined,
       snapshotFrom: membership.known ? snapshotSources(s) : undefined,
     }),
-    oldMembers: statefulSetMembers(s).map((member) => ({
-      id: member.id,
-      name: record.oldMembers.find(({ id }) => id === member.id)?.name ?? member.name,
-      pod: member.name,
-      ready: member.serving,
-      // Time without quorum does not count, or the slowest member to return from an outage would be removed at once.
-      ...(isDown(member) && membership.known && { downSince: member.downSince ?? new Date(now).toISOString() }),
-    })),
+    oldMembers: [...remainingMembers(s, before), ...rejoinedMembers(s)],
   };
 };
 

@@ -3,9 +3,14 @@
  * removes a member that has failed, and scales the StatefulSet down as its members leave.
  */
 import { ROLE_VOTER } from '../../../api/names.ts';
-import { knownOr } from '../cluster/fact.ts';
 import { healthyOldMember, isAdopted } from '../cluster/old-members.ts';
-import { isDown, oldStatefulSet, type StatefulSetMember, statefulSetMembers } from '../cluster/old-pods.ts';
+import {
+  isDown,
+  isOutOfMemory,
+  oldStatefulSet,
+  type StatefulSetMember,
+  statefulSetMembers,
+} from '../cluster/old-pods.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Recorded } from '../cluster/state.ts';
 import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
@@ -21,7 +26,7 @@ export const labelOldPods: Rule<Recorded> = {
   evaluate: (s) => {
     if (oldStatefulSet(s) === undefined) return undefined;
     const members = statefulSetMembers(s);
-    for (const { name, uid, ip, role, deleting, cluster = s.observed.cluster } of s.observed.oldPods ?? []) {
+    for (const { name, uid, ips, role, deleting, cluster = s.observed.cluster } of s.observed.oldPods ?? []) {
       if (deleting || cluster !== s.observed.cluster) continue;
       const member = members.find((one) => one.name === name);
       const leaves = member === undefined || member.hasWrongData;
@@ -29,8 +34,7 @@ export const labelOldPods: Rule<Recorded> = {
       const joins =
         !leaves &&
         member.id !== s.quorum.status.operation?.target &&
-        ip !== undefined &&
-        healthyOldMember(s, member.id)?.ip === ip;
+        ips.some((ip) => ip === healthyOldMember(s, member.id)?.ip);
       if (role === ROLE_VOTER ? leaves : joins) return { do: 'LabelOldMember', pod: name, uid, leaves };
     }
     return undefined;
@@ -43,12 +47,11 @@ const MIN_DOWN_MS = 60_000;
 const describeFailure = (s: ClusterState, member: StatefulSetMember): string | undefined => {
   if (!isDown(member) || member.downSince === undefined) return undefined;
   const downMs = s.observed.now - Date.parse(member.downSince);
-  const containers = member.pod?.containers ?? [];
   // A replacement would run out of memory too, unless the spec has been changed.
-  const needsMemory = isAdopted(s) && containers.some(({ lastExit }) => lastExit?.reason === 'OOMKilled');
+  const needsMemory = isAdopted(s) && isOutOfMemory(member);
   if (downMs < MIN_DOWN_MS || needsMemory) return undefined;
   if (member.hasWrongData) return "it runs without the cluster's data";
-  if (containers.some(isFailing)) return 'its Pod is crash-looping';
+  if (member.pod?.containers.some(isFailing) === true) return 'its Pod is crash-looping';
   const { nodeMs } = s.observed.timeouts ?? DEFAULT_TIMEOUTS;
   return downMs < nodeMs ? undefined : `it has been down since ${member.downSince}`;
 };
@@ -75,14 +78,7 @@ export const scaleDownStatefulSet: Rule<Listed> = {
     const replicas = Math.max(0, ...statefulSetMembers(s).map(({ ordinal = Number.POSITIVE_INFINITY }) => ordinal + 1));
     if (replicas >= statefulSet.replicas) return undefined;
     const pods = (s.observed.oldPods ?? []).filter(({ ordinal }) => ordinal >= replicas);
-    // A start script may have added a removed member again under a new ID.
-    const hasRejoined = knownOr(s.observed.oldMembers, []).some(
-      ({ name: pod, etcd }) =>
-        pods.some((one) => one.name === pod) &&
-        etcd.known &&
-        s.observed.membership.value.members.some(({ id }) => id === etcd.value.memberId),
-    );
-    return hasRejoined ? undefined : { do: 'ScaleDownStatefulSet', name, replicas, pods: pods.map(named) };
+    return { do: 'ScaleDownStatefulSet', name, replicas, pods: pods.map(named) };
   },
 };
 
