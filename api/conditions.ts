@@ -20,7 +20,7 @@ const READY =
 const CERTIFICATES_VALID =
   "Every certificate is valid by etcd's rules, and no handshake with a member fails. Only with TLS.";
 const PLACEMENT_HEALTHY =
-  'No single node or zone holds so many voters that its loss would cost the quorum. It does not affect Ready.';
+  'No single node or zone holds so many voters that its loss would cost the quorum. Zones count only if there are enough to avoid that. Only with three or more members. It does not affect Ready.';
 const BACKUP_HEALTHY = 'There is a good snapshot that is recent enough, and the last restore test passed.';
 
 export const CONDITIONS = {

@@ -20,12 +20,14 @@ export const REASONS = {
     'spec.suspend is true, so the operator neither changes nor repairs the members. Remove the field to resume.',
 
   // Placement
-  MembersSpread: 'The cluster keeps its quorum if any one node or zone is lost.',
+  MembersSpread:
+    'The cluster keeps its quorum if any one node is lost. The message says whether that holds for zones too.',
   QuorumOnOneNode:
     'Losing the node in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
   QuorumInOneZone:
     'Losing the zone in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
-  PlacementUnknown: 'The node of a voter is not known, for example because its Pod is not scheduled. Wait.',
+  PlacementUnknown:
+    'The node of a voter is not known, for example because its Pod is not scheduled, or the cluster has fewer than three members.',
 
   // In progress
   Creating:
@@ -429,6 +431,9 @@ export type InformationalReason = Extract<
   | 'Accepted'
   | 'Settled'
   | 'QuorumHealthy'
+  | 'MembersSpread'
+  | 'PlacementUnknown'
+  | 'AdoptedInPlace'
   | 'Removed'
   | 'ChangeAbandoned'
   | 'LeaderMoved'

@@ -20,8 +20,8 @@ type Dashboard = {
 };
 
 /** Falls back to zero only while the operator is running. Otherwise the count is unknown and the graph has a gap. */
-const clustersWith = (condition: string): string =>
-  `max by (reason) (etcd_operator_cluster_conditions{type="${condition}",status="True"})` +
+const clustersWith = (condition: string, status = 'True'): string =>
+  `max by (reason) (etcd_operator_cluster_conditions{type="${condition}",status="${status}"})` +
   ' or on () label_replace(0 * max(etcd_operator_leads == 1), "reason", "none", "", "")';
 
 const worstClusters = (ofMember: string): Panel['queries'] => ({
@@ -48,6 +48,21 @@ const fleet: Dashboard = {
       queries: {
         'degraded: {{reason}}': clustersWith('Degraded'),
         'needs manual action: {{reason}}': clustersWith('Stalled'),
+      },
+    },
+    {
+      title: 'Clusters that depend on one node or zone',
+      description: 'Losing that node or zone would cost the quorum. Move a member, or set spec.rebalance.',
+      unit: 'short',
+      queries: { '{{reason}}': clustersWith('PlacementHealthy', 'False') },
+    },
+    {
+      title: 'Suspended clusters',
+      description: 'The operator does not repair a cluster while its spec.suspend is true.',
+      unit: 'short',
+      queries: {
+        suspended:
+          'count(max by (namespace, cluster) (etcd_operator_cluster_suspended)) or 0 * max(etcd_operator_leads == 1)',
       },
     },
     {

@@ -82,6 +82,9 @@ data:
       return health("Degraded", found.BackupHealthy)
     end
 
+    if found.Progressing.reason == "ClusterSuspended" then
+      return health("Suspended", found.Progressing)
+    end
     if found.Available.reason == "Paused" then
       return health("Suspended", found.Available)
     end
@@ -98,6 +101,7 @@ data:
     local states = {
       DefragComplete = "Healthy",
       ClusterPaused = "Suspended",
+      ClusterSuspended = "Suspended",
       -- The cluster may be created by the same commit as its EtcdDefrag.
       ClusterNotFound = "Progressing",
       DefragWaiting = "Progressing",
@@ -126,6 +130,7 @@ data:
     -- it can be after its volume was deleted.
     local states = {
       Serving = "Healthy",
+      AdoptedInPlace = "Healthy",
       Paused = "Suspended",
       Creating = "Progressing",
       Learner = "Progressing",
@@ -186,6 +191,9 @@ data:
       return health("Degraded", found.Synced)
     end
 
+    if found.Progressing.reason == "ClusterSuspended" then
+      return health("Suspended", found.Progressing)
+    end
     if found.Available.reason == "Paused" then
       return health("Suspended", found.Available)
     end
@@ -202,6 +210,7 @@ data:
     local states = {
       RestoreComplete = "Healthy",
       ClusterPaused = "Suspended",
+      ClusterSuspended = "Suspended",
       -- The cluster and the snapshot may be created by the same commit as the restore.
       ClusterNotFound = "Progressing",
       SnapshotNotComplete = "Progressing",
@@ -293,7 +302,7 @@ data:
         local health = "Degraded"
         if condition.status == "True" then
           health = "Healthy"
-        elseif condition.reason == "ClusterPaused" then
+        elseif condition.reason == "ClusterPaused" or condition.reason == "ClusterSuspended" then
           health = "Suspended"
         elseif condition.status == "Unknown" or waiting[condition.reason] then
           health = "Progressing"

@@ -24,6 +24,21 @@ groups:
         annotations:
           summary: "{{ $value }} etcd clusters are degraded ({{ $labels.reason }})"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterdegraded
+      # In these two rules, max_over_time keeps a restart of the operator from resetting the long wait.
+      - alert: EtcdPlacementAtRisk
+        expr: max by (namespace, cluster, reason) (max_over_time(etcd_operator_placement_at_risk[5m])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.cluster }} would lose quorum with one node or zone ({{ $labels.reason }})"
+          runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdplacementatrisk
+      - alert: EtcdClusterSuspended
+        expr: max by (namespace, cluster) (max_over_time(etcd_operator_cluster_suspended[5m])) > 0
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is still suspended, so failed members are not repaired"
+          runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclustersuspended
       - alert: EtcdChangeUnfinished
         expr: max(etcd_operator_oldest_change_seconds) > 1800
         labels: {severity: warning}

@@ -42,6 +42,7 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
   const reported = [
     acceptedCondition(refusal, ignoredRecoveryMessage(request, cluster)),
     ...conditions(request, cluster).map((condition) => withStalled(condition, refusal)),
+    ...placementCondition(request),
   ];
   // After a spec change, the EtcdQuorum keeps its old Ready=True until the controller has observed the change.
   const ready =
@@ -181,6 +182,19 @@ const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] 
     const { status, reason, message } = condition;
     return { type, status, reason, ...(message === '' ? {} : { message }) };
   });
+};
+
+/** Crossplane never removes a condition, so one that the EtcdQuorum no longer has becomes Unknown. */
+const placementCondition = (request: RunFunctionRequest): Condition[] => {
+  const type = 'PlacementHealthy';
+  const reported = findCondition(observedQuorum(request), type);
+  if (reported !== undefined) {
+    const { status, reason, message } = reported;
+    return [{ type, status, reason, ...omitUndefined({ message }) }];
+  }
+  if (findCondition(request.observed?.composite?.resource, type) === undefined) return [];
+  const message = 'Placement is evaluated once three or more members are running.';
+  return [{ type, status: 'Unknown', reason: 'PlacementUnknown' satisfies Reason, message }];
 };
 
 /** `crossplane resource trace` shows only the end of a message, so the next step comes last. */

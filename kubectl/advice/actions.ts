@@ -161,6 +161,17 @@ export const retryMember =
   ({ member }, kubectl) =>
     member === undefined ? [] : [{ purpose, command: kubectl(`etcd retry ${member}`) }];
 
+export const moveMember: ActionBuilder = (subject, kubectl) => [
+  {
+    purpose: 'check that another node or zone can take a member, and add or uncordon a node if not',
+    command: kubectl('get nodes -L topology.kubernetes.io/zone', null),
+  },
+  ...(subject.member === undefined
+    ? []
+    : [{ purpose: 'then move a member', command: kubectl(`etcd replace ${subject.member}`) }]),
+  ...editField('spec.rebalance', 'to have the operator move members, set')(subject, kubectl),
+];
+
 export const listSnapshots: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'list the snapshots and check which are usable', command: kubectl(`etcd snapshot list ${cluster}`) },
 ];

@@ -137,9 +137,12 @@ const userRemedy = ({ name, namespace }: UserStatus, kubectl: Kubectl): Remedy =
   page: USERS_PAGE,
 });
 
-const collectMemberProblems = ({ members = [], state, waitsFor }: ClusterStatus): MemberProblem[] => {
+const collectMemberProblems = ({ members = [], state, waitsFor, suspended }: ClusterStatus): MemberProblem[] => {
   const noneIsReplaced =
-    state === 'Deleting' || waitsFor?.reason === 'QuorumLost' || waitsFor?.reason === 'RepairExhausted';
+    suspended === true ||
+    state === 'Deleting' ||
+    waitsFor?.reason === 'QuorumLost' ||
+    waitsFor?.reason === 'RepairExhausted';
   return members.flatMap(({ name: member, node, pod, problem }) => {
     // The controller does not report that the Pods of a deleted cluster are terminating.
     if (problem === undefined || (state === 'Deleting' && problem.reason === 'NotReported')) return [];
@@ -201,6 +204,25 @@ const collectRemedies = (
   return [{ ...clusterRemedy, actions }, ...others.map(memberRemedy)];
 };
 
+/** Nothing resolves automatically while the cluster is suspended. */
+const withSuspension = (
+  { name, serving, suspended }: ClusterStatus,
+  remedies: Remedy[],
+  kubectl: Kubectl,
+): Remedy[] => {
+  if (suspended !== true) return remedies;
+  const resume = remedyFor('ClusterSuspended', { cluster: name, serving }, kubectl);
+  const isUseful = ({ command }: Action): boolean => command !== kubectl(`etcd status ${name} --watch`);
+  return [resume, ...remedies.map((remedy) => ({ ...remedy, actions: remedy.actions.filter(isUseful) }))];
+};
+
+/** A move is only suggested for an otherwise healthy cluster, and spares the leader. */
+const placementRemedies = ({ name, state, placement, members = [] }: ClusterStatus, kubectl: Kubectl): Remedy[] => {
+  if (state !== 'Healthy' || placement?.healthy !== false) return [];
+  const member = members.findLast((one) => one.role === 'Voter' && placement.details?.members?.includes(one.name));
+  return [remedyFor(placement.reason, { cluster: name, serving: true, member: member?.name }, kubectl)];
+};
+
 export const buildExplanation = (
   observed: ObservedCluster,
   causes: ObservedCauses,
@@ -217,8 +239,9 @@ export const buildExplanation = (
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
     ...restoreRemarks(observed).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
-    ...collectRemedies(observed, status, troubles, kubectl),
+    ...withSuspension(status, collectRemedies(observed, status, troubles, kubectl), kubectl),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),
+    ...placementRemedies(status, kubectl),
   ];
   const consents = recoveryOptions(waitsFor?.details);
   return {
@@ -233,8 +256,9 @@ export const buildExplanation = (
       sentence,
       waitsFor,
       runtimeProblem: operatorProblem,
+      // A member without a Pod is reported as starting, but waiting does not help while the cluster is suspended.
       meaning:
-        waitsFor === undefined
+        waitsFor === undefined || (status.suspended === true && waitsFor.reason === ('Starting' satisfies Reason))
           ? undefined
           : describeReason(waitsFor.reason, findAffectedMember(waitsFor, troubles)?.member),
     }),

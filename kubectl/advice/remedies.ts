@@ -22,6 +22,7 @@ import {
   listNodes,
   listSnapshots,
   listStorageClasses,
+  moveMember,
   retryMember,
   showEtcdLogs,
   showPolicies,
@@ -135,13 +136,6 @@ const GROUPS = [
       'Restarting',
       'Adding',
       'TakingOver',
-      'AdoptedInPlace',
-      'OldMemberDown',
-      'ClusterSuspended',
-      'MembersSpread',
-      'QuorumOnOneNode',
-      'QuorumInOneZone',
-      'PlacementUnknown',
       'Removing',
       'Replacing',
       'Leaving',
@@ -204,6 +198,11 @@ const GROUPS = [
 
   // The spec requests something that cannot be done.
   { reasons: ['RolloutHeld', 'ClusterPaused'], suggest: editField('replicas') },
+  {
+    reasons: ['ClusterSuspended'],
+    suggest: editField('spec.suspend', 'when the maintenance is finished, remove'),
+    page: 'docs/runbooks/README.md#resume-a-suspended-cluster',
+  },
   { reasons: ['UpgradeRefused'], suggest: editField('version'), page: `${UPGRADES}#allowed-version-changes` },
   {
     reasons: ['VersionUnsupported'],
@@ -275,6 +274,12 @@ const GROUPS = [
       { purpose: "check the namespace's per-Pod limits", command: kubectl('describe limitranges') },
     ],
     page: `${SCALING}#checks-before-a-member-stops`,
+  },
+  { reasons: ['QuorumOnOneNode', 'QuorumInOneZone'], suggest: moveMember, page: 'docs/guides/placement.md' },
+  {
+    reasons: ['OldMemberDown'],
+    suggest: combine(describePod, showEtcdLogs(' --all-containers')),
+    page: 'docs/runbooks/README.md#an-adopted-member-is-down',
   },
   { reasons: ['NodeLost'], suggest: handleLostNode, page: 'docs/runbooks/node-failure.md' },
   {

@@ -2,7 +2,7 @@
  * Reads clusters from the API server with a few concurrent requests. A missing permission hides only the part that
  * needs it.
  */
-import type { Event } from 'kubernetes-types/core/v1.js';
+import type { Event, Pod } from 'kubernetes-types/core/v1.js';
 import { findContinuousSchedule } from '../../api/archive.ts';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
@@ -15,6 +15,7 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
+import { type AdoptedMember, adoptedMembers } from '../cluster/adopted.ts';
 import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
@@ -120,6 +121,26 @@ const filterByCluster = <T extends { readonly spec: { readonly clusterRef: { rea
   all: Read<readonly T[]>,
 ): Read<readonly T[]> => (all.known ? known(all.value.filter(({ spec }) => spec.clusterRef.name === name)) : all);
 
+/** A Pod that its StatefulSet has recreated lacks the cluster's label until the operator has verified it. */
+const withAdoptedPods = async (
+  { kube, signal, deadlineMs }: Reader,
+  namespace: string,
+  pods: Read<readonly Pod[]>,
+  adopted: readonly AdoptedMember[],
+): Promise<Read<readonly Pod[]>> => {
+  if (!pods.known) return pods;
+  const unlabelled = adopted
+    .filter(({ pod }) => !pods.value.some(({ metadata }) => metadata?.name === pod))
+    .map(({ pod }) =>
+      kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${pod}`, signal, deadlineMs }),
+    );
+  return await tryRead(
+    'the nodes of the members',
+    `list pods ${inNamespace(namespace)}`,
+    Promise.all(unlabelled).then((lists) => [...pods.value, ...lists.flatMap(({ items }) => items)]),
+  );
+};
+
 export const readCluster = async (
   reader: Reader,
   namespace: string,
@@ -162,7 +183,7 @@ export const readCluster = async (
     etcdCluster,
     quorum,
     members,
-    pods,
+    pods: await withAdoptedPods(reader, namespace, pods, adoptedMembers(ifKnown(quorum))),
     snapshots: filterByCluster(name, snapshots),
     restores: filterByCluster(name, restores),
     schedule: schedules.known

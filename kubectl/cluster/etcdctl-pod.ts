@@ -22,6 +22,7 @@ import {
 } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { withoutDefaultIDs } from '../../api/user-ids.ts';
+import { isStatefulSetPod } from './adopted.ts';
 
 export const ETCDCTL = 'etcdctl';
 const ETCDCTL_PATH = '/usr/local/bin/etcdctl';
@@ -41,6 +42,8 @@ export type EtcdctlTarget = {
   readonly pod: Pod & { readonly metadata: { readonly name: string } };
   readonly endpoints: string;
   readonly tls: boolean;
+  /** The endpoints are adopted members, and `pod` is only the template for a temporary Pod. */
+  readonly adopted?: true;
 };
 
 /** The members that etcdctl connects to. Undefined if none is running. */
@@ -49,7 +52,7 @@ export const selectEtcdctlTarget = (
   namespace: string,
   pods: readonly Pod[],
 ): EtcdctlTarget | undefined => {
-  const running = pods.filter(isRunning);
+  const running = pods.filter((pod) => isRunning(pod) && !isStatefulSetPod(pod));
   const serving = running.filter(isReady);
   const candidates = serving.length > 0 ? serving : running;
   const [pod] = candidates;
@@ -64,6 +67,34 @@ export const selectEtcdctlTarget = (
       .map(({ metadata }) => clientURL(cluster, namespace, metadata?.name ?? '', tls ? 'https' : 'http'))
       .join(','),
     tls,
+  };
+};
+
+/** OpenShift assigns each namespace a range of IDs from here upwards. */
+const FIRST_ASSIGNED_ID = 1_000_000_000;
+
+const hasAssignedID = ({ spec }: Pod): boolean =>
+  [spec, ...(spec?.containers ?? [])].some((one) => (one?.securityContext?.runAsUser ?? 0) >= FIRST_ASSIGNED_ID);
+
+/**
+ * The adopted members, as long as the operator has no voter of its own. Their Pods keep etcdctl and the certificates in
+ * unknown places, so etcdctl runs in a temporary Pod with the image in the spec.
+ */
+export const selectAdoptedTarget = (
+  quorum: EtcdQuorum | undefined,
+  source: HelperSource | undefined,
+  pods: readonly Pod[],
+): EtcdctlTarget | undefined => {
+  const { takingOver, voters = [] } = quorum?.status ?? {};
+  const sources = takingOver?.snapshotFrom ?? [];
+  const [first] = sources;
+  if (first === undefined || source === undefined || voters.length > 0) return undefined;
+  const { spec } = source.template;
+  return {
+    pod: { metadata: { name: first.member }, spec: pods.some(hasAssignedID) ? withoutDefaultIDs(spec) : spec },
+    endpoints: sources.map(({ url }) => url).join(','),
+    tls: first.url.startsWith('https:'),
+    adopted: true,
   };
 };
 

@@ -5,6 +5,7 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { pluralize } from '../../api/pluralize.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { adoptedMembers } from './adopted.ts';
 import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
 
 /** From worst to best. */
@@ -15,6 +16,7 @@ export const STATES = [
   'Unknown',
   'Changing',
   'Deleting',
+  'Suspended',
   'Paused',
   'Healthy',
 ] as const;
@@ -24,6 +26,7 @@ export type State = (typeof STATES)[number];
 export const EXIT_CODES: Readonly<Record<State, ExitCode>> = {
   Healthy: 0,
   Paused: 0,
+  Suspended: 0,
   Unknown: 1,
   Degraded: 2,
   Changing: 2,
@@ -136,16 +139,22 @@ export type HealthInput = {
    * Pods.
    */
   readonly unreported: readonly Cause[];
+  /** The own and adopted members that serve. Absent if the EtcdMembers were not read. */
+  readonly servingMembers?: number | undefined;
 };
 
 type VoterCount = { readonly serving: number; readonly voters: number; readonly majority: number };
 
 /** Undefined if the voters are unknown. */
-const countVoters = ({ quorum, unreported }: HealthInput): VoterCount | undefined => {
+const countVoters = ({ quorum, unreported, servingMembers }: HealthInput): VoterCount | undefined => {
   const { voters, readyMembers } = quorum?.status ?? {};
   if (voters === undefined || readyMembers === undefined) return undefined;
-  const serving = Math.max(Math.min(readyMembers, voters.length) - unreported.length, 0);
-  return { serving, voters: voters.length, majority: Math.floor(voters.length / 2) + 1 };
+  const adopted = adoptedMembers(quorum).length;
+  const total = voters.length + adopted;
+  // `readyMembers` stops at `replicas` while own and adopted members vote together.
+  const serving =
+    adopted > 0 && voters.length > 0 ? servingMembers : Math.max(Math.min(readyMembers, total) - unreported.length, 0);
+  return serving === undefined ? undefined : { serving, voters: total, majority: Math.floor(total / 2) + 1 };
 };
 
 /** How many more voters can fail before writes stop. Undefined if the voters are unknown. */
@@ -205,6 +214,19 @@ const describeServing = (input: HealthInput): string => {
 
 type Assessment = { readonly state: State; readonly summary: string; readonly cause?: Cause | undefined };
 
+/** Set once the operator has stopped acting because of `spec.suspend`. The condition's age is not that of the suspension. */
+export const suspensionCause = (conditions: Conditions): Cause | undefined => {
+  const { reason, message = '' } = conditions.get('Progressing') ?? {};
+  return reason === ('ClusterSuspended' satisfies Reason) ? { reason, message } : undefined;
+};
+
+/** Exit code 0 promises that the cluster matches its spec, which a pending edit prevents until the user resumes it. */
+const assessSuspended = ({ quorum, etcdCluster }: HealthInput, summary: string, cause: Cause): Assessment =>
+  (quorum ?? etcdCluster)?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ===
+  true
+    ? { state: 'Suspended', summary: `is suspended. It ${summary}`, cause }
+    : { state: 'NeedsAction', summary: `is suspended and does not match its spec. It ${summary}`, cause };
+
 /** The state of a cluster that serves clients. */
 const assessServing = (input: HealthInput, conditions: Conditions): Assessment => {
   const summary = describeServing(input);
@@ -215,6 +237,8 @@ const assessServing = (input: HealthInput, conditions: Conditions): Assessment =
   if (cause !== undefined) return { state: 'Degraded', summary, cause: causeOf(cause) };
   const [unreported] = input.unreported;
   if (unreported !== undefined) return { state: 'Degraded', summary, cause: unreported };
+  const suspension = suspensionCause(conditions);
+  if (suspension !== undefined) return assessSuspended(input, summary, suspension);
   return progressing?.status === 'True'
     ? { state: 'Changing', summary, cause: causeOf(progressing) }
     : { state: 'Healthy', summary };

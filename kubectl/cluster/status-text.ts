@@ -28,6 +28,7 @@ import { formatGrants, MAX_LISTED_USERS, summarizeUsers, type UserStatus } from 
 export const TONES: Readonly<Record<State, Tone>> = {
   Healthy: 'good',
   Paused: 'dim',
+  Suspended: 'warn',
   Deleting: 'dim',
   Changing: 'warn',
   Unknown: 'warn',
@@ -39,6 +40,7 @@ export const TONES: Readonly<Record<State, Tone>> = {
 export const STATE_LABELS: Readonly<Record<State, string>> = {
   Healthy: 'healthy',
   Paused: 'paused',
+  Suspended: 'suspended',
   Deleting: 'deleting',
   Changing: 'changing',
   Unknown: 'unknown',
@@ -77,6 +79,12 @@ export const memberStateLabel = ({ phase, pod }: MemberStatus): string => {
   return phase === 'Pending' && pod !== undefined ? 'starting' : phase.toLowerCase();
 };
 
+export const memberLabel = ({ name, adopted }: MemberStatus): string => (adopted === true ? `${name} (adopted)` : name);
+
+/** A risk is shown as a remark instead. The condition assumes that all voters work, so it is omitted while one is down. */
+export const placementSummary = ({ placement, state }: ClusterStatus): string | undefined =>
+  placement?.healthy === true && (state === 'Healthy' || state === 'Suspended') ? placement.message : undefined;
+
 const memberStateCell = (member: MemberStatus): Cell =>
   member.serving
     ? { text: 'serving', tone: member.problem === undefined ? 'good' : 'warn' }
@@ -85,7 +93,7 @@ const memberStateCell = (member: MemberStatus): Cell =>
 const membersText = (page: Page, { members }: ClusterStatus): string[] => {
   if (members === undefined || members.length === 0) return [];
   const rows = members.map((member): Cell[] => [
-    member.name,
+    memberLabel(member),
     member.role === 'None' ? '-' : member.role.toLowerCase(),
     member.node ?? '-',
     memberStateCell(member),
@@ -211,6 +219,7 @@ const versionText = ({ version, wantedVersion, clusterID }: ClusterStatus): stri
 /** `explain` is the full `kubectl etcd explain` command line for the user to copy. */
 export const statusText = (page: Page, status: ClusterStatus, explain: string): string => {
   const now = Date.parse(status.at);
+  const placement = placementSummary(status);
   const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
   const hasUnreadyUser = status.serving !== false && status.users?.some(({ ready }) => !ready) === true;
   const needsNoAction = (status.state === 'Healthy' || status.state === 'Paused') && !losesData && !hasUnreadyUser;
@@ -222,6 +231,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...problemsText(page, status, now),
       ...changeText(page, status, now),
       ...labelled(page, 'Version', [versionText(status)]),
+      ...labelled(page, 'Placement', placement === undefined ? [] : [placement]),
       ...backupText(page, status, now),
       ...archiveText(page, status.archive, now),
       ...(status.archiveSuspended === true ? labelled(page, '', [ARCHIVING_SUSPENDED], 'warn') : []),
@@ -232,7 +242,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
     ],
     usersText(page, status),
     notShownText(page, status.notShown),
-    needsNoAction ? [] : [`What you can do: ${explain}`],
+    needsNoAction && status.placement?.healthy !== false ? [] : [`What you can do: ${explain}`],
   );
 };
 

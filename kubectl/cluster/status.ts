@@ -12,6 +12,7 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { type AdoptedMember, adoptedMembers, isAdoptedInPlace } from './adopted.ts';
 import { isArchiveSuspended, observedArchive } from './archive.ts';
 import { memberDetails } from './details.ts';
 import {
@@ -22,6 +23,7 @@ import {
   mayFail,
   mergeConditions,
   type State,
+  suspensionCause,
 } from './health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster } from './observed.ts';
 import { restoreRemarks } from './restore-remarks.ts';
@@ -38,6 +40,8 @@ export type MemberStatus = {
   /** The phase of the EtcdMember. */
   readonly phase: string;
   readonly serving: boolean;
+  /** Set for a member in the StatefulSet of a takeover. It has no EtcdMember, and `name` is that of its Pod. */
+  readonly adopted?: true;
   readonly version?: string;
   readonly problem?: Cause;
 };
@@ -77,6 +81,10 @@ export type ClusterStatus = {
   /** Absent if they could not be read. */
   readonly members?: readonly MemberStatus[];
   readonly change?: Change;
+  /** Whether the quorum survives the loss of a node or zone. Absent unless the operator has determined that. */
+  readonly placement?: Cause & { readonly healthy: boolean };
+  /** Set while `spec.suspend` is in effect, whatever the state. */
+  readonly suspended?: true;
   /** Absent if the snapshots are unknown. */
   readonly backup?: Backup;
   /** Only with continuous backup. Empty until the archiver has reported. */
@@ -106,6 +114,7 @@ const BENIGN_REASONS = new Set<string>([
   'Removed',
   'Restoring',
   'Paused',
+  'AdoptedInPlace',
 ] satisfies Reason[]);
 
 const isPodReady = (pod: Pod): boolean =>
@@ -163,6 +172,73 @@ const byOrdinal =
     const [first, second] = [a, b].map(({ name }) => parseOrdinal(cluster, name) ?? Number.MAX_SAFE_INTEGER);
     return (first ?? 0) - (second ?? 0) || a.name.localeCompare(b.name);
   };
+
+const buildAdoptedStatus = (
+  { pod: name, ready, downSince }: AdoptedMember,
+  pods: readonly Pod[] | undefined,
+  leader: string | undefined,
+  version: string | undefined,
+): MemberStatus => {
+  const pod = pods?.find(({ metadata }) => metadata?.name === name);
+  const isPodDown = pods !== undefined && (pod === undefined || !isPodReady(pod));
+  const down: Cause = {
+    reason: 'OldMemberDown' satisfies Reason,
+    message: isPodDown ? `its Pod is ${pod === undefined ? 'missing' : 'not ready'}` : 'it is not serving',
+  };
+  const failure = ready === true ? staleStatusCause(name, pod) : down;
+  return {
+    name,
+    role: leader === name ? 'Leader' : 'Voter',
+    phase: 'Voter',
+    serving: ready === true && !isPodDown,
+    adopted: true,
+    pod: name,
+    ...omitUndefined({
+      node: pod?.spec?.nodeName,
+      version,
+      problem: isPodDown || downSince !== undefined ? failure : undefined,
+    }),
+  };
+};
+
+/** The operator's own members, then the adopted ones. Slots that stay empty because of an adoption are left out. */
+const listMembers = (observed: ObservedCluster): readonly MemberStatus[] | undefined => {
+  const slots = ifKnown(observed.members);
+  if (slots === undefined) return undefined;
+  const quorum = ifKnown(observed.quorum);
+  const pods = ifKnown(observed.pods);
+  const { leader, version } = quorum?.status ?? ifKnown(observed.etcdCluster)?.status ?? {};
+  const adopted = adoptedMembers(quorum);
+  // The Pods of a StatefulSet with the cluster's name have the same names as the EtcdMembers.
+  const isLeaderAdopted =
+    adopted.some(({ pod }) => pod === leader) &&
+    !slots.some(({ metadata, status }) => metadata.name === leader && status?.isLeader === true);
+  // A range such as 3.5.35-3.6.16 does not tell which member runs which version.
+  const commonVersion = version?.includes('-') ? undefined : version;
+  return [
+    ...slots
+      .map((member) => buildMemberStatus(member, pods, isLeaderAdopted ? undefined : leader))
+      .filter(({ pod }) => pod !== undefined || !isAdoptedInPlace(quorum))
+      .sort(byOrdinal(observed.name)),
+    ...adopted.map((member) => buildAdoptedStatus(member, pods, isLeaderAdopted ? leader : undefined, commonVersion)),
+  ];
+};
+
+const adoptionRemark = ({ quorum }: ObservedCluster): Cause | undefined => {
+  const { inPlace, statefulSet } = ifKnown(quorum)?.status?.takingOver ?? {};
+  if (inPlace !== true || statefulSet === undefined) return undefined;
+  return {
+    reason: 'AdoptedInPlace' satisfies Reason,
+    message: `the members run in StatefulSet ${statefulSet.name} until one fails or a spec change requires new Pods`,
+  };
+};
+
+const buildPlacement = (conditions: Conditions): ClusterStatus['placement'] => {
+  const found = conditions.get('PlacementHealthy');
+  return found === undefined || found.status === 'Unknown'
+    ? undefined
+    : { ...causeOf(found), healthy: found.status === 'True' };
+};
 
 const currentChange = ({ quorum }: ObservedCluster): Change | undefined => {
   const { operation, caChange, restoring, bootstrap, clusterID } = ifKnown(quorum)?.status ?? {};
@@ -258,22 +334,29 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
   const etcdCluster = ifKnown(observed.etcdCluster);
   const quorum = ifKnown(observed.quorum);
   const conditions = mergeConditions(etcdCluster, quorum);
-  const { version, leader, clusterID, certificatesExpireAt } = quorum?.status ?? etcdCluster?.status ?? {};
-  const members = ifKnown(observed.members)
-    ?.map((member) => buildMemberStatus(member, ifKnown(observed.pods), leader))
-    .sort(byOrdinal(name));
+  const { version, clusterID, certificatesExpireAt } = quorum?.status ?? etcdCluster?.status ?? {};
+  const members = listMembers(observed);
   const unreported = (members ?? []).flatMap(({ problem }) => (problem?.reason === UNREPORTED ? [problem] : []));
-  const healthInput = { name, etcdCluster, quorum, unreported };
+  const healthInput = {
+    name,
+    etcdCluster,
+    quorum,
+    unreported,
+    servingMembers: members?.filter((one) => one.serving).length,
+  };
   const { state, serving, sentence, waitsFor } = evaluateHealth(healthInput);
   const certificateProblem = conditionProblem(conditions, 'CertificatesValid', 'False', 'CaChanging');
   const policyProblem = conditionProblem(conditions, 'PolicyCompliant', 'False');
   const matched = etcdCluster?.status?.policy?.matched;
   const users = buildUserStatuses(observed.users?.items ?? []);
   const archive = observedArchive(observed);
+  const suspension = suspensionCause(conditions);
   const remarks = [
+    waitsFor?.reason === suspension?.reason ? undefined : suspension,
+    adoptionRemark(observed),
     ...restoreRemarks(observed).map(({ remark }) => remark),
     observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
-    findSharedNode(members ?? [], mayFail(healthInput)),
+    findSharedNode(members ?? [], mayFail(healthInput)) ?? conditionProblem(conditions, 'PlacementHealthy', 'False'),
     conditionProblem(conditions, 'Exposed', 'True'),
   ].filter((one) => one !== undefined);
   return {
@@ -295,6 +378,8 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     ...omitUndefined({
       members,
       change: currentChange(observed),
+      placement: buildPlacement(conditions),
+      suspended: suspension && (true as const),
       backup: buildBackupStatus(observed, etcdCluster, conditions),
       archive,
       archiveSuspended: isArchiveSuspended(observed) || undefined,

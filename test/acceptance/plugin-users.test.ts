@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { run } from '../../scripts/lib/command.ts';
 import { ready } from '../e2e/etcd-cluster.ts';
 import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { NO_ACTION_NEEDED } from './plugin/faults/context.ts';
 import { createSecuredCluster } from './plugin/secured.ts';
 import { assertMatchesTranscript, openTerminal, type Terminal } from './plugin/terminal.ts';
 
@@ -23,7 +24,7 @@ const asEditor = async ({ type }: Terminal): Promise<void> => {
 
 const asViewer = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd status demo', /3 of 3 members, one can fail without losing quorum/);
-  await type('kubectl etcd explain demo', /^No action is needed\.$/m);
+  await type('kubectl etcd explain demo', NO_ACTION_NEEDED);
   await type('kubectl etcd timeline demo', /ReplaceMember demo-1/);
   await type('kubectl etcd snapshot list demo', /first +complete.*passed/);
   await type('kubectl etcd space demo', /\/app\//);

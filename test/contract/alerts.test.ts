@@ -87,6 +87,25 @@ const cases: readonly Case[] = [
     harmless: { [condition('Degraded', 'NodeLost')]: '_x10 1x12 stale' },
   },
   {
+    alert: 'EtcdPlacementAtRisk',
+    problem: {
+      'etcd_operator_placement_at_risk{namespace="shop",cluster="orders",reason="QuorumOnOneNode"}': '_x10 1x70',
+    },
+    firesAfter: 60,
+    labels: { namespace: 'shop', cluster: 'orders', reason: 'QuorumOnOneNode' },
+    summary: 'shop/orders would lose quorum with one node or zone (QuorumOnOneNode)',
+    harmless: { 'etcd_operator_placement_at_risk{namespace="shop",cluster="orders"}': '_x10 1x40 stale' },
+  },
+  {
+    alert: 'EtcdClusterSuspended',
+    // The operator restarts in between.
+    problem: { 'etcd_operator_cluster_suspended{namespace="shop",cluster="orders"}': '_x10 1x100 stale _ 1x150' },
+    firesAfter: 240,
+    labels: { namespace: 'shop', cluster: 'orders' },
+    summary: 'shop/orders is still suspended, so failed members are not repaired',
+    harmless: { 'etcd_operator_cluster_suspended{namespace="shop",cluster="orders"}': '_x10 1x120 stale' },
+  },
+  {
     alert: 'EtcdChangeUnfinished',
     problem: { etcd_operator_oldest_change_seconds: '0x9 1860+60x20' },
     firesAfter: 0,

@@ -17,9 +17,14 @@ export type FinalState = {
   readonly etcd: unknown;
 };
 
+/** Leaves out the placement, because the fake scheduler's choice depends on how many Pods were created before. */
 const summarizeConditions = (
   conditions: readonly { type: string; status: string; reason: string }[] | undefined,
-): string[] => (conditions ?? []).map(({ type, status, reason }) => `${type}=${status} ${reason}`).toSorted();
+): string[] =>
+  (conditions ?? [])
+    .filter(({ type }) => type !== 'PlacementHealthy')
+    .map(({ type, status, reason }) => `${type}=${status} ${reason}`)
+    .toSorted();
 
 export const captureFinalState = async (harness: Harness): Promise<FinalState> => {
   const { etcdCluster, quorum, members, pods, volumes, budget } = harness;

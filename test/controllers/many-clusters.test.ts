@@ -56,6 +56,10 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
     now: harness.clock.now,
   });
   store.put(resources.namespaces, { metadata: { name: NAMESPACE } });
+  for (const node of harness.store.list(resources.nodes, undefined)) {
+    uid = node.metadata.name;
+    store.put(resources.nodes, node);
+  }
   const renamed = (from: string, n: number): string =>
     from
       .replaceAll(new RegExp(`\\b${CLUSTER}\\b`, 'g'), `c${n}`)

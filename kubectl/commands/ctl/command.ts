@@ -8,12 +8,14 @@ import type { Command, CommandContext, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
 import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { isAdoptedInPlace } from '../../cluster/adopted.ts';
 import { removableMemberID } from '../../cluster/details.ts';
 import {
   buildEtcdctlPod,
   ETCDCTL,
   type EtcdctlTarget,
   memberPodCommand,
+  selectAdoptedTarget,
   selectEtcdctlTarget,
   temporaryPodCommand,
 } from '../../cluster/etcdctl-pod.ts';
@@ -38,12 +40,13 @@ type Target = {
 const resolveTarget = async (ctx: CommandContext, connection: Connection, name: string): Promise<Target> => {
   const { namespace } = connection;
   const observed = await readCluster(createReader(connection, ctx), namespace, name, ctx.now);
-  for (const part of [observed.quorum, observed.pods]) {
+  const quorum = ifKnown(observed.quorum);
+  for (const part of [observed.quorum, observed.pods, ...(isAdoptedInPlace(quorum) ? [observed.members] : [])]) {
     if (!part.known) throw new CommandError(`Cannot run etcdctl: ${part.missing.why}.`);
   }
-  const quorum = ifKnown(observed.quorum);
-  const members = selectEtcdctlTarget(name, namespace, ifKnown(observed.pods) ?? []);
+  const pods = ifKnown(observed.pods) ?? [];
   const source = helperSource(name, ifKnown(observed.members) ?? []);
+  const members = selectAdoptedTarget(quorum, source, pods) ?? selectEtcdctlTarget(name, namespace, pods);
   if (quorum !== undefined && members !== undefined) return { quorum, members, source };
   throw new CommandError(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
@@ -87,7 +90,7 @@ Exits with etcdctl's exit code.`,
     const { args, isEndless, readsInput } = call;
     // Kubernetes does not terminate an exec'd process when the connection closes, so a long-running command would stay
     // in the member's Pod forever.
-    if (!needsPassword(quorum, name) && !isEndless) {
+    if (!needsPassword(quorum, name) && !isEndless && members.adopted !== true) {
       return await connection.run(
         execArgs(members.pod.metadata.name, CONTAINER, readsInput, memberPodCommand(members, args)),
         readsInput,
@@ -99,7 +102,7 @@ Exits with etcdctl's exit code.`,
       withNameSuffix(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`),
       source,
     );
-    const why = 'etcdctl needs a temporary Pod for password authentication and for long-running commands.';
+    const why = 'etcdctl needs a temporary Pod for password authentication, adopted members and long-running commands.';
     return await runInTemporaryPod(ctx, pod, why, (own) =>
       connection.run(execArgs(own, ETCDCTL, readsInput, temporaryPodCommand(args)), readsInput),
     );

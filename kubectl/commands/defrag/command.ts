@@ -5,6 +5,7 @@ import type { Command } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { ifKnown } from '../../cluster/observed.ts';
 import { timestampedName } from '../snapshot/model.ts';
 import { type DefragTask, defragProgress, defragTask, newDefrag } from './model.ts';
 
@@ -30,16 +31,17 @@ ${TASK_CODES_TEXT}`,
       const connection = await ctx.connect();
       const { kube, namespace } = connection;
       const reader = createReader(connection, ctx);
-      await readCluster(reader, namespace, cluster, ctx.now);
+      const { quorum } = await readCluster(reader, namespace, cluster, ctx.now);
       const name = rest[0] ?? timestampedName(cluster, ctx.now());
       const found = () => kube.get({ resource: kind, namespace, name }, reader);
       const existing = await found();
       const rule = options.all === true ? { all: true } : undefined;
+      const request =
+        ifKnown(quorum)?.spec.suspend === true
+          ? defragTask(namespace, name, 'Refused', `${cluster} is suspended. Remove spec.suspend first.`)
+          : defragTask(namespace, name, 'Ready', `Defragmenting ${cluster}, one member at a time`);
       return {
-        report:
-          existing === undefined
-            ? defragTask(namespace, name, 'Ready', `Defragmenting ${cluster}, one member at a time`)
-            : defragProgress(namespace, existing),
+        report: existing === undefined ? request : defragProgress(namespace, existing),
         submit: async () => {
           await kube.create(kind, newDefrag(name, namespace, cluster, rule), reader);
         },

@@ -3,6 +3,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
+import { isAdoptedInPlace } from '../../cluster/adopted.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus, OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -19,6 +20,8 @@ const REPORTED_WITHIN_MS = 60_000;
 
 export const hasLeadRequest = ({ metadata }: EtcdMember): boolean =>
   metadata.annotations?.[ANNOTATIONS.lead] !== undefined;
+
+export const ADOPTED_REFUSAL = 'Leadership cannot be transferred to a member that was adopted in place.';
 
 /** `requestedAt` is when the request was last observed, or undefined if none has been submitted. */
 export const buildLeaderChange = (
@@ -40,6 +43,12 @@ export const buildLeaderChange = (
     actions,
   });
   const why = { purpose: 'find out why', command: kubectl(`etcd explain ${cluster}`) };
+  const quorum = ifKnown(observed.quorum);
+  const stopped = requestedAt === undefined ? 'Refused' : 'Failed';
+  if (isAdoptedInPlace(quorum)) return report(stopped, ADOPTED_REFUSAL);
+  const own = buildStatus(observed).members?.find((one) => one.name === name && one.adopted !== true);
+  if (quorum?.spec.suspend === true && own?.role !== 'Leader')
+    return report(stopped, `${cluster} is suspended, so leadership is not transferred until you remove spec.suspend.`);
   if (hasLeadRequest(member)) {
     return report(
       'Running',
@@ -50,15 +59,8 @@ export const buildLeaderChange = (
       },
     );
   }
-  const serves = buildStatus(observed).members?.some((one) => one.name === name && one.serving) === true;
-  if (!serves)
-    return report(
-      requestedAt === undefined ? 'Refused' : 'Failed',
-      `${name} is not serving, so it cannot become the leader.`,
-      why,
-    );
-  if (ifKnown(observed.quorum)?.status?.leader === name)
-    return report('Done', `${name} is the leader until the next election.`);
+  if (own?.serving !== true) return report(stopped, `${name} is not serving, so it cannot become the leader.`, why);
+  if (own.role === 'Leader') return report('Done', `${name} is the leader until the next election.`);
   if (requestedAt === undefined)
     return report('Ready', `Requesting a leadership transfer to ${name}. Writes pause briefly.`);
   return observed.now - requestedAt < REPORTED_WITHIN_MS

@@ -5,6 +5,7 @@ import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, type Connection, pollAgain, serializeReport } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
+import { findEtcdContainer, isStatefulSetPod } from '../../cluster/adopted.ts';
 import { archiverSelector, observedArchive } from '../../cluster/archive.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -45,9 +46,15 @@ type LogBatch = {
 const logSources = (observed: ObservedCluster): Source[] => {
   const { pods } = observed;
   if (!pods.known) throw new CommandError(`Cannot list the member Pods: ${pods.missing.why}.`);
-  const members = pods.value.flatMap(({ metadata: { name, labels } = {} }): Source[] =>
-    name === undefined ? [] : [{ from: labels?.[LABELS.member] ?? name, args: [name, `--container=${CONTAINER}`] }],
-  );
+  const members = pods.value.flatMap((pod): Source[] => {
+    const { name, labels } = pod.metadata ?? {};
+    if (name === undefined) return [];
+    // An adopted Pod may have the same name as an EtcdMember.
+    const [from, container] = isStatefulSetPod(pod)
+      ? [`pod/${name}`, findEtcdContainer(pod)]
+      : [labels?.[LABELS.member] ?? name, CONTAINER];
+    return [{ from, args: [name, `--container=${container}`] }];
+  });
   const archiver = {
     from: 'archiver',
     args: [`--selector=${archiverSelector(observed.name)}`, '--container=archiver'],

@@ -88,7 +88,7 @@ export const buildPlainManifests = (
   }
   const status = buildStatus(observed);
   const sets = members.flatMap((member) => {
-    const one = status.members?.find(({ name }) => name === member.metadata.name);
+    const one = status.members?.find(({ name, adopted }) => name === member.metadata.name && adopted !== true);
     const pod = pods.find(({ metadata }) => metadata?.name === one?.pod);
     return one?.serving === true && pod !== undefined ? [buildReplicaSet(member, pod)] : [];
   });

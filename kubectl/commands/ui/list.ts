@@ -74,6 +74,7 @@ const GROUP_BY_STATE: Readonly<Record<DisplayState, StateGroup>> = {
   Deleting: 'In progress',
   Healthy: 'Healthy',
   Paused: 'Paused',
+  Suspended: 'Paused',
 };
 
 export type ListFilter = { readonly text: string; readonly group: StateGroup };

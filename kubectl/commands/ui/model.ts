@@ -9,6 +9,7 @@ import { quantityToNumber } from '../../../api/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
+import { isAdoptedInPlace } from '../../cluster/adopted.ts';
 import {
   ifKnown,
   type NotShown,
@@ -103,6 +104,8 @@ const suggestBackupActions = (
 
 /** Reads the EtcdMembers, because a policy may have set the size. Members of `cozystack/etcd-operator` have no template. */
 const smallestVolume = ({ members, quorum }: ObservedCluster): DataVolume | undefined => {
+  // The spec does not describe the volumes of adopted members.
+  if (isAdoptedInPlace(ifKnown(quorum))) return undefined;
   const sizes = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
     const size =
       ifKnown(quorum)?.status?.smallestVolumeSize ??

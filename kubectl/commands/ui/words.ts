@@ -11,6 +11,7 @@ const TITLES: ReadonlyMap<string, string> = new Map([
   ['RolloutHeld', 'Rolling update on hold'],
   ['LeaderMoved', 'Leadership transferred'],
   ['NotAnswering', 'Member not responding'],
+  ['OldMemberDown', 'Adopted member down'],
   ['Proving', 'Verifying member'],
   ['Returning', 'Recreating from retained volumes'],
   ['HistoryGrowing', 'History not compacted'],

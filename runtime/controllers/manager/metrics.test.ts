@@ -5,7 +5,7 @@ import { createMetrics, updateClusterMetrics, updateQueueMetrics, updateRetained
 
 const now = Date.UTC(2030, 0, 1);
 const quorum = (replicas: number, status: EtcdQuorum['status']): EtcdQuorum =>
-  ({ spec: { replicas, version: '3.6.16', medium: '' }, status }) as EtcdQuorum;
+  ({ metadata: {}, spec: { replicas, version: '3.6.16', medium: '' }, status }) as EtcdQuorum;
 
 it('exports the counters of failures at zero, so that an alert sees the first one', async () => {
   const output = await createMetrics().registry.metrics();

@@ -1,6 +1,7 @@
 /**
  * The controller's Prometheus metrics. Most labels have a fixed set of values. The exceptions are the cluster and
- * Secret names on certificate expiry, which alerts must include, and the names of EtcdPolicies, of which there are few.
+ * Secret names on certificate expiry, which alerts must include, and the names of EtcdPolicies and of suspended or
+ * badly placed clusters, of which there are few.
  */
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
@@ -107,6 +108,18 @@ export const createMetrics = () => {
       name: 'etcd_operator_cluster_conditions',
       help: 'Number of clusters by condition type, status and reason.',
       labelNames: ['type', 'status', 'reason'] as const,
+      registers,
+    }),
+    placementAtRisk: new Gauge({
+      name: 'etcd_operator_placement_at_risk',
+      help: '1 for each cluster that would lose quorum with one node or zone (PlacementHealthy is False). Absent for the others.',
+      labelNames: ['namespace', 'cluster', 'reason'] as const,
+      registers,
+    }),
+    suspended: new Gauge({
+      name: 'etcd_operator_cluster_suspended',
+      help: '1 for each cluster with spec.suspend. Absent for the others.',
+      labelNames: ['namespace', 'cluster'] as const,
       registers,
     }),
     vetoes: new Counter({
@@ -224,6 +237,17 @@ export const createMetrics = () => {
   return metrics;
 };
 
+const updateNamedClusters = ({ placementAtRisk, suspended }: Metrics, quorums: readonly EtcdQuorum[]): void => {
+  placementAtRisk.reset();
+  suspended.reset();
+  for (const { metadata, spec, status } of quorums) {
+    const labels = { namespace: metadata.namespace ?? '', cluster: metadata.name ?? '' };
+    const placement = status?.conditions?.find(({ type }) => type === 'PlacementHealthy');
+    if (placement?.status === 'False') placementAtRisk.set({ ...labels, reason: placement.reason }, 1);
+    if (spec.suspend === true) suspended.set(labels, 1);
+  }
+};
+
 /** Updates the gauges that aggregate over all clusters. It uses only cached objects, so a scrape sends no requests. */
 export const updateClusterMetrics = (metrics: Metrics, quorums: readonly EtcdQuorum[], nowMs: number): void => {
   const { clusters, conditions, changesInFlight, members, caChanges } = metrics;
@@ -236,7 +260,7 @@ export const updateClusterMetrics = (metrics: Metrics, quorums: readonly EtcdQuo
     }
     members.inc({ are: 'asked' }, spec.replicas);
     members.inc({ are: 'serving' }, status?.readyMembers ?? 0);
-    members.inc({ are: 'voters' }, status?.voters?.length ?? 0);
+    members.inc({ are: 'voters' }, (status?.voters?.length ?? 0) + (status?.takingOver?.oldMembers.length ?? 0));
     members.inc({ are: 'learners' }, status?.learners?.length ?? 0);
     if (status?.caChange !== undefined) caChanges.inc({ phase: status.caChange.phase });
     const change = recordedChange(status);
@@ -245,6 +269,7 @@ export const updateClusterMetrics = (metrics: Metrics, quorums: readonly EtcdQuo
     oldest = Math.max(oldest, (nowMs - change.since) / 1_000);
   }
   metrics.oldestChange.set(oldest);
+  updateNamedClusters(metrics, quorums);
 };
 
 export const updateUserMetrics = ({ users: gauge }: Metrics, users: readonly EtcdUser[]): void => {

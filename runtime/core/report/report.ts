@@ -20,6 +20,7 @@ import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';
 import { externalAccessStatus } from './external-access.ts';
 import { buildLossStatus } from './loss.ts';
+import { placementCondition } from './placement.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
 import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
@@ -55,7 +56,11 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     statefulSetMembers(s).find(({ id }) => id === s.leaderID)?.name;
   const values: Partial<Record<ConditionType<'EtcdQuorum'>, ConditionValue>> = {
     ...quorumConditions(input),
-    ...omitUndefined({ CertificatesValid: certificatesCondition(s), SecurityEnforced: securityCondition(s) }),
+    ...omitUndefined({
+      CertificatesValid: certificatesCondition(s),
+      SecurityEnforced: securityCondition(s),
+      PlacementHealthy: placementCondition(input),
+    }),
   };
   return {
     ...omitUndefined({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),

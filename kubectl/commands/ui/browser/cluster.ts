@@ -8,7 +8,13 @@ import { WATCH_PURPOSE } from '../../../advice/actions.ts';
 import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
-import { formatChange, formatConditionAge, memberStateLabel } from '../../../cluster/status-text.ts';
+import {
+  formatChange,
+  formatConditionAge,
+  memberLabel,
+  memberStateLabel,
+  placementSummary,
+} from '../../../cluster/status-text.ts';
 import { formatGrants, MAX_LISTED_USERS, summarizeUsers } from '../../../cluster/users.ts';
 import { ago, duration, formatRelative, withRelativeTimes } from '../../../util/terminal.ts';
 import { isUsable, type SnapshotInfo } from '../../snapshot/model.ts';
@@ -99,7 +105,7 @@ const memberState = (member: MemberStatus): TemplateResult =>
     : statusLabel(member.problem === undefined ? 'warn' : 'bad', memberStateLabel(member));
 
 const memberRow = (member: MemberStatus, measures: MemberMetrics | undefined): Renderable[] => [
-  html`<strong>${member.name}</strong>`,
+  html`<strong>${memberLabel(member)}</strong>`,
   member.role === 'None' ? NO_VALUE : member.role.toLowerCase(),
   memberState(member),
   member.node ?? NO_VALUE,
@@ -108,7 +114,10 @@ const memberRow = (member: MemberStatus, measures: MemberMetrics | undefined): R
   latencyCell(measures?.commit),
 ];
 
-const membersSection = ({ status: { members }, measures }: ClusterPage): Renderable =>
+const placementNote = (summary: string | undefined): Renderable =>
+  summary === undefined ? nothing : html`<p class="quiet note">Placement: ${summary}.</p>`;
+
+const membersSection = ({ status, status: { members }, measures }: ClusterPage): Renderable =>
   members === undefined || members.length === 0
     ? nothing
     : section(
@@ -131,6 +140,7 @@ const membersSection = ({ status: { members }, measures }: ClusterPage): Rendera
             ),
           ),
         ),
+        placementNote(placementSummary(status)),
         measures.length === 0
           ? nothing
           : html`<p class="quiet note">Apply lag counts committed Raft entries that a member has not applied yet. Disk latencies are the 99th percentile over up to five minutes.</p>`,

@@ -29,8 +29,11 @@ export type Fault = (context: FaultContext) => Promise<void>;
 /** Faults, keyed by their headings in docs/runbooks. */
 export type Faults = Readonly<Record<string, Fault>>;
 
-/** Anchored because the descriptions of several reasons contain the same sentence. */
-export const NO_ACTION_NEEDED = /^No action is needed\.$/m;
+/**
+ * Anchored because the descriptions of several reasons contain the same sentence. The scheduler may put two members on
+ * one node, for which `explain` suggests a move, but only if the cluster is otherwise healthy.
+ */
+export const NO_ACTION_NEEDED = /^No action is needed\.$|then move a member:$/m;
 export const RESOLVES_AUTOMATICALLY = /this should resolve automatically/;
 export const RECOVER = /kubectl etcd recover demo/;
 

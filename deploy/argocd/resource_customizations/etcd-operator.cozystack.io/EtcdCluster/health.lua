@@ -52,6 +52,9 @@ if found.BackupHealthy.status == "False" then
   return health("Degraded", found.BackupHealthy)
 end
 
+if found.Progressing.reason == "ClusterSuspended" then
+  return health("Suspended", found.Progressing)
+end
 if found.Available.reason == "Paused" then
   return health("Suspended", found.Available)
 end

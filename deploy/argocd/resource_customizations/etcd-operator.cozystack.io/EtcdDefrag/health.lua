@@ -2,6 +2,7 @@
 local states = {
   DefragComplete = "Healthy",
   ClusterPaused = "Suspended",
+  ClusterSuspended = "Suspended",
   -- The cluster may be created by the same commit as its EtcdDefrag.
   ClusterNotFound = "Progressing",
   DefragWaiting = "Progressing",

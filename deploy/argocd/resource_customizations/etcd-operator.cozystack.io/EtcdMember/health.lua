@@ -2,6 +2,7 @@
 -- it can be after its volume was deleted.
 local states = {
   Serving = "Healthy",
+  AdoptedInPlace = "Healthy",
   Paused = "Suspended",
   Creating = "Progressing",
   Learner = "Progressing",

@@ -35,6 +35,9 @@ if found.Synced.status == "False" then
   return health("Degraded", found.Synced)
 end
 
+if found.Progressing.reason == "ClusterSuspended" then
+  return health("Suspended", found.Progressing)
+end
 if found.Available.reason == "Paused" then
   return health("Suspended", found.Available)
 end

@@ -2,6 +2,7 @@
 local states = {
   RestoreComplete = "Healthy",
   ClusterPaused = "Suspended",
+  ClusterSuspended = "Suspended",
   -- The cluster and the snapshot may be created by the same commit as the restore.
   ClusterNotFound = "Progressing",
   SnapshotNotComplete = "Progressing",

@@ -13,7 +13,7 @@ for _, condition in ipairs(status.conditions or {}) do
     local health = "Degraded"
     if condition.status == "True" then
       health = "Healthy"
-    elseif condition.reason == "ClusterPaused" then
+    elseif condition.reason == "ClusterPaused" or condition.reason == "ClusterSuspended" then
       health = "Suspended"
     elseif condition.status == "Unknown" or waiting[condition.reason] then
       health = "Progressing"
