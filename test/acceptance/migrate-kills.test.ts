@@ -69,9 +69,11 @@ test(
 );
 
 test(
-  'a plain StatefulSet: refused by the operator, and then joined by a namespace editor',
+  'a plain StatefulSet: refused by the operator, and then joined by a tenant',
   inNamespace('migrate-plain', async (ns, t) => {
     const terminal = await openTerminal(ns, t, 'edit');
+    const tenant = ['--clusterrole=etcd-operator-tenant', `--serviceaccount=${ns.namespace}:edit`];
+    await ns.kubectl(['create', 'rolebinding', 'tenant', ...tenant]);
     await using app = await startApplication(ns, 'mydb', await startPlain(ns, terminal), 'mydb');
     const before = await configuration(ns);
     await terminal.type(
