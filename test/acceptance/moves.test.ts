@@ -1,4 +1,4 @@
-/** Moves the cluster of examples/replace-volumes.yaml to smaller volumes of another class while a client writes. */
+/** Moves members to other volumes and nodes. The storage test uses examples/replace-volumes.yaml. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { secondsSince } from '../../scripts/lib/progress.ts';
 import { provisioner } from '../cluster/layout.ts';
 import { watchBreaker } from '../e2e/api-usage.ts';
 import { writer } from '../e2e/client.ts';
-import { edit, podsOf, ready, volumesOf } from '../e2e/etcd-cluster.ts';
+import { condition, edit, etcdCluster, getCluster, podOf, podsOf, ready, volumesOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { recordHistory } from '../e2e/history.ts';
 import { assertSingleCluster, watchMembership } from '../e2e/identity.ts';
@@ -84,3 +84,45 @@ for (const replicas of [1, 3]) {
     }),
   );
 }
+
+const HOSTNAME = 'kubernetes.io/hostname';
+
+test(
+  'rebalancing moves a member to a node that has become eligible',
+  inNamespace('rebalance', async (ns) => {
+    const nodeSelectorTerms = [{ matchExpressions: [{ key: HOSTNAME, operator: 'NotIn', values: ['n3'] }] }];
+    await ns.apply(
+      etcdCluster('demo', {
+        affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+      }),
+    );
+    await ready(ns, 'demo');
+    await edit(ns, 'demo', { affinity: null, rebalance: true });
+    await eventually(
+      'each node has one member',
+      async () =>
+        assert.deepEqual((await podsOf(ns, 'demo')).map(({ spec }) => spec?.nodeName).toSorted(), ['n1', 'n2', 'n3']),
+      { deadlineMs: 300_000 },
+    );
+    await ready(ns, 'demo');
+  }),
+);
+
+test(
+  'with strict anti-affinity on three nodes, a deleted member leaves first',
+  inNamespace('strict', async (ns) => {
+    const term = { topologyKey: HOSTNAME, labelSelector: { matchLabels: { [LABELS.cluster]: 'demo' } } };
+    await ns.apply(
+      etcdCluster('demo', {
+        affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+      }),
+    );
+    await ready(ns, 'demo');
+    const old = await podOf(ns, 'demo-1');
+    await ns.kubectl(['delete', 'etcdmember', 'demo-1', '--wait=false']);
+    const pattern = /no room for a stand-in.*anti-affinity/;
+    await condition(() => getCluster(ns, 'demo'), 'Progressing', { pattern }, { deadlineMs: 150_000 });
+    await ready(ns, 'demo');
+    assert.notEqual((await podOf(ns, 'demo-1')).metadata.name, old.metadata.name);
+  }),
+);
