@@ -20,6 +20,7 @@ const assertStillAdopted = async (harness: Harness): Promise<void> => {
   assert.equal(harness.quorum?.status?.takingOver?.inPlace, true);
   assert.deepEqual((await harness.membership())?.members.map(({ name }) => name).toSorted(), OLD_PODS);
   assert.equal(harness.volumes.length, 0);
+  assert.equal(harness.member(0).status?.conditions?.find(({ type }) => type === 'Ready')?.reason, 'AdoptedInPlace');
 };
 
 describe('members that are adopted in place', () => {

@@ -56,7 +56,7 @@ describe('a suspended cluster', () => {
       harness.remove(resources.pods, harness.podOf(0).metadata.name);
       await harness.advance(30_000);
       assert.equal(harness.etcdCluster?.status?.members, '2/3');
-      assert.match(state(harness, 'Degraded'), /^True/);
+      assert.equal(state(harness, 'Degraded'), 'True ClusterSuspended');
       harness.remove(resources.pods, harness.podOf(1).metadata.name);
       await harness.advance(30_000);
       assert.equal(state(harness, 'Available'), 'False QuorumLost');

@@ -20,8 +20,8 @@ import {
 import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { isPaused } from '../cluster/old-members.ts';
-import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
+import { isAdopted, isPaused } from '../cluster/old-members.ts';
+import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
@@ -192,6 +192,8 @@ const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): 
 const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): MemberReport => {
   const { pod, volume } = slot;
   const phase = restarting ? 'Restarting' : 'Provisioning';
+  if (pod === undefined && isSuspended(s))
+    return report(phase, 'ClusterSuspended', 'its Pod is missing, and is not created while spec.suspend is true', true);
   if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'creating its Pod');
   if (waitsAfterDrain(s, slot))
     return report(phase, 'Restarting', `Pod ${pod.name} is waiting for a node after a drain`);
@@ -316,6 +318,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   const leaving =
     operation?.target === member.name && (operation.kind === 'RemoveMember' || operation.kind === 'ReplaceMember');
   if (incarnation === undefined) {
+    if (isAdopted(s) && s.slots.indexOf(slot) < (s.quorum?.status.takingOver?.size ?? 0))
+      return report('Pending', 'AdoptedInPlace', 'this slot stays empty until the adopted members are replaced');
     return member.status.phase === 'Removed' || isSpare(s, slot)
       ? report('Removed', 'Removed', 'the member has left the cluster and its volume is gone')
       : report('Pending', 'Creating', 'no member has been started in this slot yet');
@@ -424,6 +428,7 @@ const PROBLEM_REASONS = new Set<string>([
   'MemoryLost',
   'VolumeLost',
   'VolumeCopied',
+  'ClusterSuspended',
 ] satisfies Reason[]);
 
 /** The status to write, or undefined if no write is needed. */
@@ -433,7 +438,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const reported = memberReport(s, slot);
   const ready = slot.serving && pod?.tlsFailure === undefined;
   const old = before.conditions?.find(({ type }) => type === 'Ready');
-  if (incarnation === undefined && before.phase === undefined && reported.phase !== 'Removed') return undefined;
+  if (incarnation === undefined && before.phase === undefined && reported.reason === 'Creating') return undefined;
   // While a member is starting or restarting, only problems and the wait for a node justify a write.
   const isTransient =
     !ready &&
