@@ -305,7 +305,9 @@ describe('under the restricted profile', { skip }, () => {
           );
         } else {
           // Without the affinity, the scheduler could have chosen a node of the pool by chance.
-          assert.deepEqual(spec?.affinity?.nodeAffinity, poolAffinity.nodeAffinity, metadata.name);
+          const { preferredDuringSchedulingIgnoredDuringExecution: _, ...required } =
+            spec?.affinity?.nodeAffinity ?? {};
+          assert.deepEqual(required, poolAffinity.nodeAffinity, metadata.name);
         }
       }
     });
