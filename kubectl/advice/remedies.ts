@@ -148,11 +148,11 @@ const GROUPS = [
       'MemberListOrphan',
       'EtcdRefused',
       'SpaceFragmented',
-      'ReplacementHeld',
       'QuorumAvailable',
     ],
     suggest: watch,
   },
+  { reasons: ['ReplacementHeld'], suggest: watch, page: 'docs/guides/scaling-and-updates.md#replacing-a-member' },
   { reasons: ['Downgrading'], suggest: watch, page: `${UPGRADES}#how-a-downgrade-works` },
   { reasons: ['CaChanging'], suggest: watch, page: `${ROTATION}#rotating-a-ca` },
   {

@@ -120,7 +120,11 @@ describe("the plugin's advice", () => {
 
   // This also protects released plugins, which match the same phrases as the fallback.
   it('stays the same for an operator that writes no details', () => {
-    for (const { where, cluster } of states) {
+    for (const { where, cluster: current } of states) {
+      // Those operators do not report placement either.
+      const cluster = transform(current, (key, value) =>
+        key === 'conditions' ? (value as { type: string }[]).filter(({ type }) => type !== 'PlacementHealthy') : value,
+      );
       const older = transform(cluster, (key, value) =>
         key === 'conditionDetails' || key === 'readyDetails' ? undefined : value,
       );

@@ -5,7 +5,7 @@
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
 import type { Installed } from '../cluster/forecast.ts';
-import { ifKnown, missingIn, type NotShown, type Read } from '../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown } from '../cluster/observed.ts';
 import { CommandError } from './command-error.ts';
 import { type Reader, tryRead } from './read.ts';
 
@@ -84,16 +84,3 @@ export const readInstalled = async (
     notShown: missing,
   };
 };
-
-/** Cordoned nodes determine which member is removed first. */
-export const readCordoned = ({ kube, signal, deadlineMs }: Reader): Promise<Read<ReadonlySet<string>>> =>
-  tryRead(
-    'whether a node is cordoned, in which case its member would be removed first',
-    'list nodes',
-    kube
-      .list(resources.nodes, { signal, deadlineMs })
-      .then(
-        ({ items }) =>
-          new Set(items.filter(({ spec }) => spec?.unschedulable === true).map((one) => one.metadata.name)),
-      ),
-  );

@@ -33,6 +33,7 @@ describe('shell completion offers', () => {
       'ctl',
       'check',
       'report',
+      'migrate',
       'convert',
       'manifests',
       'version',

@@ -107,6 +107,7 @@ describe('observing a Pod', () => {
         defrags: nothing,
         snapshots: nothing,
         schedules: nothing,
+        nodes: { ...nothing, list: () => [], onChange: () => {} },
       },
       clock: { now: () => 0, after: () => () => undefined },
       revisions: new Map(),

@@ -104,7 +104,7 @@ export const waitForNewCertificates: Rule<Listed> = {
     return change.phase === 'Announcing' && change.certificates.some((role) => dependsOnOldCA(s, role))
       ? {
           do: 'AskHuman',
-          reason: 'RolloutHeld',
+          reason: 'CaChanging',
           message:
             'a certificate has a new CA, which the old members do not trust: replace them by setting spec.takeover.mode to Join, without keepOldMembers',
         }

@@ -16,7 +16,10 @@ const cluster = (voters: string, nodes = '', spec = {}, leaderID = '0'): Cluster
       entry: { known: true, value: { isLearner: false } },
       pod: node === '?' ? undefined : { node, zone: node[0] },
     })),
-    observed: { places: nodes.split(' ').map((node) => ({ node, zone: node[0], available: !node.endsWith('!') })) },
+    observed: {
+      membership: { known: false },
+      places: nodes.split(' ').map((node) => ({ node, zone: node[0], available: !node.endsWith('!') })),
+    },
   }) as unknown as ClusterState;
 
 const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1'];
@@ -54,6 +57,16 @@ describe('rebalancing', () => {
   ] as const) {
     it(`moves nothing with ${name}`, () => assert.equal(memberToRebalance(cluster(voters, nodes)), undefined));
   }
+
+  it('waits for the old members of a takeover to leave, but no longer', () => {
+    const withOld = (oldMembers: object[]) =>
+      memberToRebalance({
+        ...cluster('a1 a1 a2', 'a1 a2 a3'),
+        quorum: { status: { takingOver: { oldMembers } } },
+      } as ClusterState);
+    assert.equal(withOld([{ id: 'e1' }]), undefined);
+    assert.ok(withOld([]));
+  });
 
   it('spares the leader', () => {
     const moved = (leader: string) => memberToRebalance(cluster('a1 a1 a2', 'a1 a2 a3', {}, leader))?.slot.memberID;

@@ -3,6 +3,7 @@
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
 import type { Place } from '../cluster/observed.ts';
+import { hasOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import {
   canSpread,
@@ -66,7 +67,7 @@ export function betterPlaces(s: ClusterState, leaving: Slot): BetterPlaces | und
 export function memberToRebalance(s: ClusterState): { readonly slot: Slot; readonly why: string } | undefined {
   const slots = listVoters(s);
   const voters = slots.map(locate);
-  if (s.quorum?.status.takingOver !== undefined || voters.some(({ node }) => node === undefined)) return undefined;
+  if (hasOldMembers(s) || voters.some(({ node }) => node === undefined)) return undefined;
   const rank = (slot: Slot): number => placementRank(s, slot, slots.length - 1);
   for (const level of ['node', 'zone'] as const) {
     const [domain] = criticalDomains(voters, level);

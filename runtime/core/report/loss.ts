@@ -34,7 +34,7 @@ const mostRecentSource = (
  * The status fields for a cluster without quorum. The loss stays recorded whichever rule fires in the meantime, because
  * a confirmation is valid only for this loss. The survivors are frozen as last observed, because a recovery stops them.
  */
-const describeLoss = (
+export const buildLossStatus = (
   s: ClusterState,
   about: Topic | undefined,
 ): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'archive' | 'furthest'> => {
@@ -88,9 +88,3 @@ const describeLoss = (
     }),
   };
 };
-
-/** The records of a move are kept with or without quorum, because its stand-in counts towards regaining one. */
-export const buildLossStatus = (s: ClusterState, about: Topic | undefined): Partial<EtcdQuorumStatus> => ({
-  ...describeLoss(s, about),
-  ...omitUndefined({ surge: s.quorum?.status.surge, rebalancing: s.quorum?.status.rebalancing }),
-});

@@ -82,6 +82,8 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       pastRestores: before.pastRestores,
       operation: before.operation,
       pastChanges: before.pastChanges,
+      surge: before.surge,
+      rebalancing: before.rebalancing,
     }),
     // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
     ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
