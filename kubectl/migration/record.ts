@@ -1,6 +1,7 @@
 /** Stores a migration in a Secret, because it can contain a password and decides what the command writes. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { CommandError } from '../cli/command-error.ts';
+import { hasOnlyAllowedWrites } from './core/allowed-writes.ts';
 import { MIGRATION, type Migration, PHASES, type Plan, recordName } from './core/migration.ts';
 import { ALL_KINDS, distinct, type Id, type Live } from './core/objects.ts';
 import { issuedSecrets } from './core/plan.ts';
@@ -51,7 +52,12 @@ export const decodeRecord = ({ metadata, data }: Live<'secret'>): Migration => {
     const isLocal = involvedObjects(migration).every(
       ({ kind, name }) => ALL_KINDS.includes(kind) && /^[a-z\d][a-z\d.-]*$/.test(name),
     );
-    if (isLocal && PHASES.includes(migration.phase) && recordName(migration.plan.target) === metadata.name)
+    if (
+      isLocal &&
+      hasOnlyAllowedWrites(migration.plan) &&
+      PHASES.includes(migration.phase) &&
+      recordName(migration.plan.target) === metadata.name
+    )
       return migration;
   } catch {
     // The parser's message would quote the Secret.

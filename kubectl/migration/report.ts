@@ -29,6 +29,11 @@ export type ClusterReport = {
 const listing = (verb: string, ids: readonly Id[]): string[] =>
   ids.length === 0 ? [] : [`${verb} ${ids.map(title).join(', ')}.`];
 
+export const cleanUpSteps = (plan: Plan): string[] => [
+  ...listing('Change the owners of', plan.detached),
+  ...listing('Delete', plan.leftovers),
+];
+
 const applySteps = (plan: Plan, spec: Json, mode: Mode): string[] => [
   ...listing('Create', [{ kind: 'secret', name: recordName(plan.target) }, ...createdBy(plan)]),
   'Let the operator check the cluster, and go back if a check fails.',
@@ -39,7 +44,8 @@ const applySteps = (plan: Plan, spec: Json, mode: Mode): string[] => [
   mode === 'InPlace'
     ? `Adopt ${pluralize(plan.pods.length, 'member')} without a restart.`
     : 'Add new members, then remove the old ones.',
-  ...listing('Delete', [...plan.retired, ...(mode === 'Join' ? plan.leftovers : [])]),
+  ...listing('Delete', plan.retired),
+  ...(mode === 'Join' ? cleanUpSteps(plan) : []),
 ];
 
 const undoSteps = (plan: Plan): string[] => [

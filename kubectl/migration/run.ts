@@ -38,7 +38,12 @@ const withObjects = (o: Observed, objects: Objects): Observed => {
   const { name } = recordId(o.migration);
   const secret = find(objects, 'secret', name);
   if (secret === undefined) throw new CommandError(`Secret ${name}, which records the migration, has been deleted.`);
-  return { ...o, objects, migration: decodeRecord(secret) };
+  const migration = decodeRecord(secret);
+  if (JSON.stringify(migration.plan) !== JSON.stringify(o.migration.plan))
+    throw new CommandError(
+      `The plan in Secret ${name} has changed while the command ran. Review it before you continue.`,
+    );
+  return { ...o, objects, migration };
 };
 
 export const observe = async (scope: Scope, migration: Migration): Promise<Observed> => {

@@ -12,7 +12,7 @@ import { nextUndoStep } from './core/undo.ts';
 import { preflight } from './preflight.ts';
 import { type Api, dnsNames, listObjects, type Scope } from './read.ts';
 import { decodeRecord } from './record.ts';
-import { type ClusterReport, describeMigration } from './report.ts';
+import { type ClusterReport, cleanUpSteps, describeMigration } from './report.ts';
 import type { Request } from './request.ts';
 import { observe } from './run.ts';
 
@@ -56,11 +56,15 @@ const resume = async (scope: Scope, request: Request, secret: Live<'secret'>): P
   const step = nextStep(request, o);
   if (step.do === 'Finish' && !step.deletesRecord)
     return { report: { ...about, stage: step.outcome, says: [step.says] } };
+  if (request.allNamespaces) {
+    const why = `-A runs no stored plan, because anyone who can write Secret ${secret.metadata.name} can edit it. If you trust it, use -n ${scope.namespace} instead.`;
+    return { report: { ...about, stage: 'Refused', says: [why] } };
+  }
   const says = request.undoes
     ? 'Undo the migration.'
     : `Continue the plan in Secret ${secret.metadata.name}. To change it, use --undo first.`;
   const isEnding = !request.undoes && o.migration.phase === 'Done';
-  const steps = ['Replace any adopted members that remain, then delete the empty StatefulSet.'];
+  const steps = ['Replace any adopted members that remain.', ...cleanUpSteps(o.migration.plan)];
   return {
     migration: o.migration,
     report: { ...about, stage: 'Planned', says: [says], ...(isEnding && { steps, says: [] }) },

@@ -8,6 +8,7 @@ import { MIGRATION } from '../../migration/core/migration.ts';
 import type { Json } from '../../migration/core/objects.ts';
 import { decodeRelease } from '../../migration/helm.ts';
 import { POLICY_BINDINGS } from '../../migration/preflight.ts';
+import { decodeRecord, encodeRecord } from '../../migration/record.ts';
 import { CLUSTER_ID, installRelease, SETUPS, tlsData, type World, worldWith } from './world.fixture.ts';
 
 type Setup = (world: World) => unknown;
@@ -29,6 +30,19 @@ const migrated = async (setups: readonly Setup[], options: Json = {}): Promise<W
   const { stage, says } = await world.apply(options, 'mydb');
   assert.equal(stage, 'Done', says.join());
   return world;
+};
+const begun = async (setup: Setup = SETUPS.plain): Promise<World> => {
+  const world = await worldWith(setup);
+  world.beforeWrite = () => assert.deepEqual(world.writes, []);
+  await world.apply();
+  world.beforeWrite = () => {};
+  world.writes.length = 0;
+  return world;
+};
+const editPlan = (world: World, change: Json): void => {
+  const migration = decodeRecord(world.get('secret', 'mydb-new-migration') ?? assert.fail());
+  const { data } = encodeRecord({ ...migration, plan: { ...migration.plan, ...change } }, world.namespace);
+  world.set('secret', 'mydb-new-migration', { data });
 };
 
 describe('kubectl etcd migrate', () => {
@@ -228,6 +242,68 @@ describe('kubectl etcd migrate', () => {
     assert.equal((await (await worldWith(SETUPS.plain)).apply({ timeout: '1s' })).code, 1);
   });
 
+  it('takes no verb from a stored plan', async () => {
+    const world = await begun();
+    editPlan(world, { prerequisites: [{ kind: 'issuer', name: 'mydb-new-x', body: { spec: {} }, do: 'Delete' }] });
+    await world.apply();
+    assert.equal(world.writes[0], 'create Issuer mydb-new-x');
+  });
+
+  it('runs no stored plan with -A, or with other kinds or fields than it plans', async () => {
+    for (const plan of [
+      undefined,
+      { prerequisites: [{ kind: 'pod', name: 'mydb-new-x', body: { spec: {} } }] },
+      { kept: [{ kind: 'statefulSet', name: 'mydb', patch: {}, undo: { spec: { replicas: 0 } } }] },
+      { detached: [{ kind: 'service', name: 'mydb', patch: { spec: { type: 'NodePort' } } }] },
+    ]) {
+      const world = await begun();
+      editPlan(world, plan ?? {});
+      assert.deepEqual([(await world.apply({ allNamespaces: !plan })).stage, world.writes], ['Refused', []]);
+    }
+  });
+
+  it('stops if the stored plan changes during a run', async () => {
+    const world = await begun();
+    world.beforeWrite = () => editPlan(world, { services: [] });
+    assert.match(String((await world.apply()).says), /has changed while/);
+  });
+
+  it('does not undo without spec.takeover, or to a recreated StatefulSet', async () => {
+    const [ended, recreated] = [await migrated([SETUPS.plain]), await migrated([SETUPS.plain])];
+    ended.set('cluster', 'mydb-new', { spec: { takeover: null } });
+    await recreated.apply({ mode: 'join' });
+    recreated.set('statefulSet', 'mydb', { spec: { replicas: 3 } });
+    for (const world of [ended, recreated]) {
+      world.remove('quorum', 'mydb-new');
+      world.writes.length = 0;
+      assert.deepEqual([(await world.apply({ undo: true })).stage, world.writes], ['Refused', []]);
+    }
+  });
+
+  it("requires that Bitnami's password variable is hidden from etcd", async () => {
+    const env = [
+      { name: 'BITNAMI_DEBUG', value: 'false' },
+      { name: 'ETCD_CERT_FILE', value: '/opt/bitnami/etcd/certs/client/tls.crt' },
+      { name: 'ETCD_ROOT_PASSWORD', valueFrom: { secretKeyRef: { name: 'mydb', key: 'etcd-root-password' } } },
+    ];
+    const release =
+      (...command: string[]): Setup =>
+      (w) =>
+        installRelease(w, bitnami(w, 'simple', { env, command }));
+    assert.match(String((await (await worldWith(release('etcd'))).apply()).says), /to its log/);
+    assert.ok(specOf(await migrated([release('env', '-u', 'ETCD_ROOT_PASSWORD', 'etcd')])).auth?.enabled);
+  });
+
+  it('leaves a Service behind only by name, keeps it, and ignores finished Pods', async () => {
+    const world = await worldWith(SETUPS.plain);
+    world.set('pod', 'over', { metadata: { labels: { app: 'mydb' } }, status: { phase: 'Failed' } });
+    world.set('pod', 'mydb-0', { metadata: { labels: { first: 'yes' } } });
+    world.set('service', 'first', { spec: { selector: { first: 'yes' } } });
+    assert.match(String((await world.apply()).says), /^Service first .* by name.$/);
+    assert.equal((await world.apply({}, 'mydb')).stage, 'Done');
+    assert.equal(world.get('service', 'first')?.metadata.annotations?.['helm.sh/resource-policy'], 'keep');
+  });
+
   const REFUSALS: readonly [RegExp, readonly Setup[], Json?][] = [
     [
       /\*.mydb-new.team-a.svc, mydb-new-client.team-a.svc, mydb.team-a.svc, and pass --server-secret.*--peer-secret/,
@@ -242,7 +318,7 @@ describe('kubectl etcd migrate', () => {
     [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
     [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
     [
-      /command=\{etcd\}.*auth.token.type=simple/,
+      /preparing-a-bitnami-release.*auth.token.type=simple/,
       [(w) => installRelease(w, bitnami(w, 'jwt,ttl=10m', { command: undefined }))],
     ],
     [/Authentication is on without client TLS/, [SETUPS.plain], { rootWithoutPassword: true }],

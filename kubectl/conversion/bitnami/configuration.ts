@@ -1,8 +1,10 @@
 /** Collects the etcd flags that chart values set. */
+
 import { parseFlag } from '../../../api/etcd-options.ts';
 import { isBoolean, isList, isNumber, isQuantity, isRecord, isString } from '../../util/fields.ts';
 import { type Flag, readEnvironment } from '../flags.ts';
 import { isBlank, type Reader } from '../reader.ts';
+import { startsEtcd, unsetsPassword } from './preparation.ts';
 
 /** Returns undefined for invalid YAML. */
 export type ParseYaml = (text: string) => unknown;
@@ -29,13 +31,13 @@ const NAMED = {
 const readArguments = ({ takeUnchecked, warn }: Reader): Flag[] => {
   const [command = [], args = []] = ['command', 'args'].map((path) => takeUnchecked(path, isList));
   const words = [...command, ...args].map(String);
-  if (words.length > 0 && !/^(\S*\/)?etcd$|^--/.test(words[0] ?? '')) {
+  if (words.length > 0 && !startsEtcd(words) && !words[0]?.startsWith('--')) {
     warn(command.length > 0 ? 'command' : 'args', UNREAD);
     return [];
   }
   return words.flatMap((word, index) => {
     const [, name, value] = /^--?([a-z][-a-z0-9]*)(?:[= ](.*))?$/s.exec(word) ?? [];
-    if (name === undefined) return [];
+    if (name === undefined || (index === 1 && unsetsPassword(words))) return [];
     const next = words[index + 1];
     const text = value ?? (next === undefined || next.startsWith('-') ? 'true' : next);
     return [{ name, text, path: `${index < command.length ? 'command' : 'args'}[--${name}]` }];

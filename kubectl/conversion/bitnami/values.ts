@@ -1,4 +1,5 @@
 /** Converts the values of Bitnami's etcd chart to an EtcdCluster. */
+
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { isBoolean, isRecord, isString, withoutNulls } from '../../util/fields.ts';
@@ -10,6 +11,7 @@ import { type ParseYaml, readFlags } from './configuration.ts';
 import { convertBackup, convertBootstrap, convertDefragmentation, convertStorage } from './data.ts';
 import { withoutDefaults } from './defaults.ts';
 import { convertPodResources, convertPodSettings } from './pods.ts';
+import { PREPARATION } from './preparation.ts';
 import { convertNetworkPolicy, convertSecurity } from './security.ts';
 
 type Settings = {
@@ -103,10 +105,7 @@ const convertReplicas = ({ takeCount, warn }: Reader): number => {
 
 const buildTakeover = ({ peek, warn, reject, from }: OldCluster, peerAutoTLS: boolean): Json => {
   if (isBlank(peek('command')))
-    warn(
-      'command',
-      "is not set, so the chart's script re-adds members that the takeover removes. Set it to [etcd] in the release first",
-    );
+    warn('command', `is not set, so the chart's script re-adds members that the takeover removes. ${PREPARATION}`);
   if (Number(peek('containerPorts.client') ?? PORTS.client) !== PORTS.client)
     reject(['containerPorts', 'client'], `must be ${PORTS.client} for a takeover`);
   return { service: truncateName(`${from}-headless`), statefulSet: from, ...(peerAutoTLS && { peerAutoTLS }) };

@@ -20,6 +20,8 @@ import {
 
 export const HELM_KEEP = { 'helm.sh/resource-policy': 'keep' };
 const ARGO_OPTIONS = 'argocd.argoproj.io/sync-options';
+const FLUX_PRUNE = 'kustomize.toolkit.fluxcd.io/prune';
+export const KEEP_KEYS = [...Object.keys(HELM_KEEP), ARGO_OPTIONS, FLUX_PRUNE];
 
 export const edit = (kind: Kind, object: Stored<KubeObject>, patch: Json): Edit => ({
   ...idOf(kind, object),
@@ -90,7 +92,7 @@ const keepAnnotations = ({ metadata }: Stored<KubeObject>): Json => {
   return {
     ...HELM_KEEP,
     [ARGO_OPTIONS]: [...options, 'Prune=false', 'Delete=false'].join(),
-    'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+    [FLUX_PRUNE]: 'disabled',
   };
 };
 

@@ -40,6 +40,8 @@ export type Planning = {
   dnsNames(certificate: string | undefined): readonly string[];
   warn(text: string): void;
   refuse(text: string): void;
+  /** For a loss that the user accepts by naming the cluster, which makes it a warning. */
+  refuseUnlessNamed(text: string): void;
 };
 
 export type Edit = Id & { readonly patch: Json; readonly undo: Json };

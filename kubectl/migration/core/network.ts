@@ -16,22 +16,31 @@ export const selected = (pods: Pods, selector: Selector | undefined): Pods =>
 
 export const selectsOthers = (p: Planning, members: Pods, selector: Selector | undefined): boolean =>
   selected(all(p.objects, 'pod'), selector).some(
-    (pod) => !members.includes(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job'),
+    (pod) =>
+      !members.includes(pod) &&
+      !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '') &&
+      !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job'),
   );
 
 /** Old and new Pods may name their ports differently, so only a number reaches both. */
 const portNumber = ({ pod }: EtcdProcess, port: string | number): string | number =>
   pod.containers.flatMap(({ ports = [] }) => ports).find(({ name }) => name === port)?.containerPort ?? port;
 
+export const servicesOf = (p: Planning, pods: Pods): Live<'service'>[] =>
+  all(p.objects, 'service').filter(
+    ({ spec: { selector = {} } = {} }) =>
+      Object.keys(selector).length > 0 && selected(pods, { matchLabels: selector }).length > 0,
+  );
+
 export const planServices = (p: Planning, etcd: EtcdProcess, pods: Pods, headless: string): Edit[] =>
-  all(p.objects, 'service').flatMap((service) => {
+  servicesOf(p, pods).flatMap((service) => {
     const { name } = service.metadata;
     const { selector = {}, ports: before = [] } = service.spec ?? {};
-    const count = Object.keys(selector).length === 0 ? 0 : selected(pods, { matchLabels: selector }).length;
-    if (name === headless || count === 0) return [];
+    const count = selected(pods, { matchLabels: selector }).length;
+    if (name === headless) return [];
     if (count < pods.length || selectsOthers(p, pods, { matchLabels: selector })) {
-      p.warn(
-        `Service ${name} does not select exactly the old members, so it is left unchanged and may not reach their successors. Move its clients to another Service.`,
+      p.refuseUnlessNamed(
+        `Service ${name} does not select exactly the old members, so it is left unchanged and may not reach their successors. Its clients must move to another Service.`,
       );
       return [];
     }

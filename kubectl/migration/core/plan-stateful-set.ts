@@ -2,13 +2,14 @@
 import { clientServiceName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
+import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnami/preparation.ts';
 import { convert } from '../../conversion/objects.ts';
 import type { Found } from './discover.ts';
 import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
 import { planKeeping, podDependencies } from './keep.ts';
 import { merged } from './merge-patch.ts';
 import type { Mode, Plan, Planning } from './migration.ts';
-import { planNetworkPolicies, planServices, selected, selectsOthers } from './network.ts';
+import { planNetworkPolicies, planServices, selected, selectsOthers, servicesOf } from './network.ts';
 import {
   all,
   find,
@@ -25,11 +26,15 @@ import { planSecurity } from './security.ts';
 import { aenixSpec, dataVolumes, statefulSetSpec, storageOf } from './spec.ts';
 
 /** Refuses what would change the membership behind the operator's back, which it cannot see in etcd. */
-const checkScripts = (p: Planning, { source, name }: Found, { pod, container }: EtcdProcess): void => {
+const checkScripts = (p: Planning, { source, name }: Found, { pod, container, flags }: EtcdProcess): void => {
   const preStop = container.lifecycle?.preStop?.exec?.command?.join(' ') ?? '';
-  if (source === 'bitnami' && (!/(^|\/)etcd$/.test(container.command?.[0] ?? '') || preStop.includes('prestop'))) {
+  const { command = [], env = [] } = container;
+  const hasPassword = 'root-password' in flags || env.some((one) => one.name === 'ETCD_ROOT_PASSWORD');
+  if (source === 'bitnami' && hasPassword && startsEtcd(command) && !unsetsPassword(command))
+    p.refuse(`etcd writes ETCD_ROOT_PASSWORD to its log, so change that password. ${PREPARATION}.`);
+  if (source === 'bitnami' && (!startsEtcd(command) || preStop.includes('prestop'))) {
     p.refuse(
-      "Bitnami's scripts add a removed member again and remove one that stops, which can cost the quorum. First upgrade the release with --set 'command={etcd}' --set removeMemberOnContainerTermination=false, which restarts its Pods.",
+      `Bitnami's scripts add a removed member again and remove one that stops, which can cost the quorum. ${PREPARATION}.`,
     );
   } else if (
     [preStop, ...[...pod.containers, ...(pod.initContainers ?? [])].map(commandLine)].some((script) =>
@@ -42,9 +47,7 @@ const checkScripts = (p: Planning, { source, name }: Found, { pod, container }: 
   }
   const others = pod.containers.filter((one) => one !== container).map((one) => one.name);
   if (others.length === 0 || source === 'aenix') return;
-  const loss = `The other containers (${others.join(', ')}) stop for good when the old members are replaced.`;
-  if (p.settings.isNamed) p.warn(loss);
-  else p.refuse(`${loss} To accept that, migrate ${name} by name.`);
+  p.refuseUnlessNamed(`The other containers (${others.join(', ')}) stop for good when the old members are replaced.`);
 };
 
 const checkOwnership = (
@@ -168,7 +171,7 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
   const needed: Id[] = [
     idOf('statefulSet', set),
     { kind: 'service', name: service },
-    ...services,
+    ...servicesOf(p, pods).map((one) => idOf('service', one)),
     ...policies.used,
     ...podDependencies(etcd.pod),
     ...security.secrets.map((one): Id => ({ kind: 'secret', name: one.name })),

@@ -22,7 +22,7 @@ export const plannedSpec = ({ cluster, target }: Plan, objects: Objects): Json =
   ('body' in cluster ? cluster.body : merged(find(objects, 'cluster', target), cluster.patch)).spec as Json;
 
 export const planMigration = (
-  input: Omit<Planning, 'target' | 'warn' | 'refuse'>,
+  input: Omit<Planning, 'target' | 'warn' | 'refuse' | 'refuseUnlessNamed'>,
   found: Found,
 ): { readonly plan: Plan | undefined; readonly refusals: readonly string[] } => {
   const { settings, namespace, objects } = input;
@@ -38,6 +38,8 @@ export const planMigration = (
     target,
     warn: (text) => void warnings.push(text),
     refuse: (text) => void refusals.push(text),
+    refuseUnlessNamed: (text) =>
+      settings.isNamed ? p.warn(text) : p.refuse(`${text} To accept that, migrate ${found.name} by name.`),
   };
   const operatorNamespace = settings.skipControllerCheck ? namespace : settings.oldOperatorNamespace;
   const overrides = {

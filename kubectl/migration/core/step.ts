@@ -62,7 +62,8 @@ export const create = ({ objects, migration }: Observed, manifest: Manifest): St
   find(objects, manifest.kind, manifest.name) === undefined
     ? {
         do: 'Create',
-        ...manifest,
+        kind: manifest.kind,
+        name: manifest.name,
         body: merged(manifest.body, { metadata: { annotations: { [MIGRATION]: migration.plan.target } } }),
         says: `Creating ${title(manifest)}`,
       }
@@ -115,7 +116,15 @@ export const isIrreversible = (o: Observed): boolean => {
   const takingOver = quorumOf(o)?.status?.takingOver;
   if (clusterID === undefined) return false;
   if (takingOver !== undefined) return takingOver.oldMembers.length < takingOver.size;
-  return (phase === 'Done' && plan.mode === 'Join') || plan.leftovers.some((id) => hasShrunk(o.objects, plan, id));
+  // A recreated StatefulSet runs on stale volumes. An undo that has begun has already seen all old members.
+  const isRecreated =
+    phase !== 'Undoing' &&
+    plan.leftovers.some(({ kind, name, uid }) => find(o.objects, kind, name)?.metadata.uid !== uid);
+  return (
+    isRecreated ||
+    (phase === 'Done' && plan.mode === 'Join') ||
+    plan.leftovers.some((id) => hasShrunk(o.objects, plan, id))
+  );
 };
 
 const hasShrunk = (objects: Objects, { pods }: Plan, { kind, name }: Id): boolean =>

@@ -26,6 +26,14 @@ const TOO_LATE =
 const isCreated = ({ objects, migration }: Observed, { kind, name }: Id): boolean =>
   find(objects, kind, name)?.metadata.annotations?.[MIGRATION] === migration.plan.target;
 
+/** Whether an undo would touch an EtcdCluster that has completed its takeover, or an unrelated one of the same name. */
+const isIndependent = (o: Observed): boolean => {
+  const { plan, clusterID } = o.migration;
+  const spec = clusterOf(o)?.spec;
+  if (spec === undefined || 'undo' in plan.cluster || spec.takeover?.statefulSet === plan.name) return false;
+  return clusterID !== undefined || spec.takeover !== undefined || isCreated(o, plan.cluster);
+};
+
 /** Clients may only go back to the old Pods once the operator has agreed to remove none of them. */
 const stopRemovals = (o: Observed): Step | undefined => {
   if (clusterOf(o)?.spec.takeover?.clusterID === undefined) return undefined;
@@ -114,6 +122,11 @@ const restoreOldObjects = (o: Observed): Step | undefined => {
 export const nextUndoStep = (o: Observed): Step => {
   const { plan, phase, refusal, clusterID } = o.migration;
   if (isIrreversible(o)) return finish('Refused', TOO_LATE);
+  if (isIndependent(o))
+    return finish(
+      'Refused',
+      `EtcdCluster ${plan.target} is not taking over StatefulSet ${plan.name} and may hold the only current data, so the migration cannot be undone.`,
+    );
   if (phase !== 'Undoing' && phase !== 'Refusing') return record(o, { phase: 'Undoing' });
   const hasPassedChecks = clusterID !== undefined;
   const created = [...plan.prerequisites, ...plan.schedules].filter((one) => isCreated(o, one)).toReversed();

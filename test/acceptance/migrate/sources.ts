@@ -252,7 +252,8 @@ export const bitnami = (site: Site, tokens: string = 'simple', container: object
   };
   const env = [
     { name: 'BITNAMI_DEBUG', value: 'false' },
-    { name: 'ETCD_ROOT_PASSWORD', valueFrom: { secretKeyRef: { name: 'mydb', key: 'etcd-root-password' } } },
+    // The upstream image has no `env` with which to unset a password variable.
+    { name: 'ETCD_ROOT_PASSWORD_FILE', value: '/opt/bitnami/etcd/secrets/etcd-root-password' },
     ...Object.entries(flags).map(([flag, value]) => ({
       name: `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`,
       value,
@@ -270,7 +271,10 @@ export const bitnami = (site: Site, tokens: string = 'simple', container: object
     object('networking.k8s.io/v1', 'NetworkPolicy', 'mydb', { spec: policy }, metadata),
     ...workload(
       labels,
-      { ...podSpec(site, { env, secrets: { server: certs }, container }), serviceAccountName: 'mydb' },
+      {
+        ...podSpec(site, { env, secrets: { server: certs, mydb: '/opt/bitnami/etcd/secrets' }, container }),
+        serviceAccountName: 'mydb',
+      },
       metadata,
       'client',
     ),
