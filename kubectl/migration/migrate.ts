@@ -75,7 +75,7 @@ const confirm = async (ctx: CommandContext, { undoes }: Request, count: number):
 export const migrateClusters = async (ctx: CommandContext, request: Request): Promise<number> => {
   const { kube, namespace, deadlineMs } = await ctx.connect();
   const api = { kube, call: { signal: ctx.signal, deadlineMs } };
-  const only = request.allNamespaces ? undefined : namespace;
+  const only = request.settings.allNamespaces ? undefined : namespace;
   const candidates = await survey(api, only, request);
   const { toYaml } = await import('../files/print.ts');
   const print = (text: string): void => {

@@ -5,7 +5,6 @@ import type { Timeouts } from './run.ts';
 export type Request = {
   readonly name: string | undefined;
   readonly source: Source | undefined;
-  readonly allNamespaces: boolean;
   readonly isConfirmed: boolean;
   readonly applies: boolean;
   readonly undoes: boolean;

@@ -7,7 +7,7 @@ import { DISCOVERY_KINDS, discover, type Found } from './core/discover.ts';
 import { MIGRATION, type Migration } from './core/migration.ts';
 import { ALL_KINDS, KINDS, type Live, type Objects } from './core/objects.ts';
 import { planMigration, plannedSpec } from './core/plan.ts';
-import type { Observed, Step } from './core/step.ts';
+import { clusterOf, type Observed, type Step } from './core/step.ts';
 import { nextUndoStep } from './core/undo.ts';
 import { preflight } from './preflight.ts';
 import { type Api, dnsNames, listObjects, type Scope } from './read.ts';
@@ -56,8 +56,13 @@ const resume = async (scope: Scope, request: Request, secret: Live<'secret'>): P
   const step = nextStep(request, o);
   if (step.do === 'Finish' && !step.deletesRecord)
     return { report: { ...about, stage: step.outcome, says: [step.says] } };
-  if (request.allNamespaces) {
+  if (request.settings.allNamespaces) {
     const why = `-A runs no stored plan, because anyone who can write Secret ${secret.metadata.name} can edit it. If you trust it, use -n ${scope.namespace} instead.`;
+    return { report: { ...about, stage: 'Refused', says: [why] } };
+  }
+  const backup = clusterOf(o)?.spec.backup ?? plannedSpec(o.migration.plan, o.objects).backup;
+  if (!request.undoes && request.settings.backup !== undefined && backup === undefined) {
+    const why = 'The stored plan takes no snapshot. Omit the --backup-* flags, or use --undo first.';
     return { report: { ...about, stage: 'Refused', says: [why] } };
   }
   const says = request.undoes

@@ -17,6 +17,11 @@ const CASES: readonly (readonly [behaviour: string, values: string, output: RegE
     /name: shop-etcd-new\nspec:\n +replicas: 1/,
   ],
   ['does not repeat the chart name', '{}', /statefulSet: etcd-a\n/, { release: 'etcd-a', takeover: true }],
+  [
+    'reads flags after env -u',
+    'command: [env, -u, ETCD_ROOT_PASSWORD, etcd, --log-level=warn]',
+    /^(?!.*--u\b).*logLevel: warn/s,
+  ],
   ['follows nameOverride', 'nameOverride: kv', /service: shop-kv-headless\n/, { takeover: true }],
   ['guesses no version that a takeover would upgrade to', '{}', /version: 3\.5\./, { takeover: true }],
   ['keeps the minor version of a rolling tag', 'image: {tag: 3.5}', /version: 3\.5\./],

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
-import { bitnami, createAll, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
+import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
 import { MIGRATION } from '../../migration/core/migration.ts';
 import type { Json } from '../../migration/core/objects.ts';
 import { decodeRelease } from '../../migration/helm.ts';
@@ -31,8 +31,8 @@ const migrated = async (setups: readonly Setup[], options: Json = {}): Promise<W
   assert.equal(stage, 'Done', says.join());
   return world;
 };
-const begun = async (setup: Setup = SETUPS.plain): Promise<World> => {
-  const world = await worldWith(setup);
+const begun = async (): Promise<World> => {
+  const world = await worldWith(SETUPS.plain);
   world.beforeWrite = () => assert.deepEqual(world.writes, []);
   await world.apply();
   world.beforeWrite = () => {};
@@ -304,6 +304,42 @@ describe('kubectl etcd migrate', () => {
     assert.equal(world.get('service', 'first')?.metadata.annotations?.['helm.sh/resource-policy'], 'keep');
   });
 
+  it("warns about Bitnami's Job, blocked snapshots and lost DNS names", async () => {
+    const world = await worldWith(SETUPS.bitnami);
+    world.set('networkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } });
+    assert.match(String((await world.apply()).warnings), /preUpgradeJob.*egress of snapshot Pods/);
+    assert.match(
+      String((await (await worldWith(SETUPS.adoptedByCozystack)).apply()).warnings),
+      /mydb-headless stop resolving/,
+    );
+  });
+
+  it('protects the data and backup volumes', async () => {
+    const world = await migrated([SETUPS.plain, (w) => w.set('volume', 'b', {})], {
+      skipBackup: false,
+      backupPvcClaim: 'b',
+    });
+    for (const name of ['b', 'data-mydb-0'])
+      assert.equal(world.get('volume', name)?.metadata.annotations?.['helm.sh/resource-policy'], 'keep');
+  });
+
+  it("spares the user's own Secret and selector in an undo", async () => {
+    const world = await migrated([SETUPS.aenix]);
+    world.set('secret', 'mydb-new-server-certificate', { metadata: { annotations: null } });
+    world.remove('service', 'mydb');
+    world.set('service', 'mydb', { spec: { selector: { x: 'y' } } });
+    assert.equal((await world.apply({ undo: true })).stage, 'Undone');
+    assert.ok(world.get('secret', 'mydb-new-server-certificate'));
+    assert.deepEqual(world.get('service', 'mydb')?.spec?.selector, { x: 'y' });
+  });
+
+  it('refuses backup flags if the stored plan has no snapshot', async () => {
+    assert.match(
+      String((await (await begun()).apply({ skipBackup: false, backupPvcClaim: 'b' })).says),
+      /takes no snapshot/,
+    );
+  });
+
   const REFUSALS: readonly [RegExp, readonly Setup[], Json?][] = [
     [
       /\*.mydb-new.team-a.svc, mydb-new-client.team-a.svc, mydb.team-a.svc, and pass --server-secret.*--peer-secret/,
@@ -315,6 +351,32 @@ describe('kubectl etcd migrate', () => {
       { serverSecret: 'mine' },
     ],
     [/client CAs in ca.crt of Secret client-ca/, [(w) => SETUPS.aenix(w, 'client-ca')], { serverSecret: 'server' }],
+    [
+      /Ingress of Pod mydb-1/,
+      [
+        SETUPS.plain,
+        (w) => w.set('pod', 'mydb-0', { metadata: { labels: { a: 'b' } } }),
+        (w) => w.set('networkPolicy', 'one', { spec: { podSelector: { matchLabels: { a: 'b' } } } }),
+      ],
+    ],
+    [
+      /--client-crl-file rejects.*--peer-cert-allowed-cn rejects/,
+      [
+        plainWith({
+          envFrom: [{ secretRef: { name: 'env' } }],
+          env: [{ name: 'ETCD_PEER_CERT_ALLOWED_CN', valueFrom: { secretKeyRef: { name: 'env', key: 'cn' } } }],
+        }),
+        (w) => w.set('secret', 'env', { data: { ETCD_CLIENT_CRL_FILE: btoa('/crl'), cn: btoa('peer') } }),
+      ],
+    ],
+    [/Flux installed this cluster/, [SETUPS.bitnami], { allNamespaces: true }],
+    [
+      /belongs to ConfigMap app/,
+      [
+        SETUPS.aenix,
+        (w) => w.set('aenixCluster', 'mydb', { metadata: { ownerReferences: ownedBy(w.set('configMap', 'app', {})) } }),
+      ],
+    ],
     [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
     [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
     [

@@ -122,7 +122,6 @@ export const parseRequest = ({ name, options }: CommandArgs): Request => {
   return {
     name,
     source,
-    allNamespaces: options.allNamespaces === true,
     isConfirmed: options.yes === true,
     applies: options.apply === true,
     undoes: options.undo === true,
@@ -141,6 +140,7 @@ export const parseRequest = ({ name, options }: CommandArgs): Request => {
       oldOperatorNamespace: namespaceOf('--legacy-controller', options.legacyController),
       skipControllerCheck: options.skipControllerCheck === true,
       operatorNamespace: namespaceOf('--new-controller', options.newController) ?? 'etcd-operator-system',
+      allNamespaces: options.allNamespaces === true,
       isNamed: name !== undefined,
     },
     timeouts: {

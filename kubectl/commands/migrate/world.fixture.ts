@@ -93,7 +93,10 @@ export class World implements Site {
       spec: { secretName: name },
     } of this.list('certificate')) {
       if (!this.get('secret', name))
-        this.set('secret', name, { data: { ...ISSUED, ...(name === 'client-ca' && { 'ca.crt': btoa(CLIENT_CA) }) } });
+        this.set('secret', name, {
+          metadata: { annotations: { 'cert-manager.io/certificate-name': name } },
+          data: { ...ISSUED, ...(name === 'client-ca' && { 'ca.crt': btoa(CLIENT_CA) }) },
+        });
     }
   }
 

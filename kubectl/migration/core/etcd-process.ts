@@ -27,13 +27,20 @@ export const readProcess = (objects: Objects, pod: PodSpec | undefined): EtcdPro
   const container = etcdContainer(pod);
   if (pod === undefined || container === undefined) return undefined;
   const configMap = (name: string | undefined): Record<string, string> => find(objects, 'configMap', name)?.data ?? {};
+  const secret = (name: string | undefined): Record<string, string> =>
+    Object.fromEntries(
+      Object.entries(find(objects, 'secret', name)?.data ?? {}).map(([key, value]) => [key, atob(value)]),
+    );
   const variables = [
-    ...(container.envFrom ?? []).flatMap(({ configMapRef, prefix = '' }) =>
-      Object.entries(configMap(configMapRef?.name)).map(([name, value]) => ({ name: `${prefix}${name}`, value })),
+    ...(container.envFrom ?? []).flatMap(({ configMapRef, secretRef, prefix = '' }) =>
+      Object.entries({ ...configMap(configMapRef?.name), ...secret(secretRef?.name) }).map(([name, value]) => ({
+        name: `${prefix}${name}`,
+        value,
+      })),
     ),
-    ...(container.env ?? []).map(({ name, value, valueFrom: { configMapKeyRef: ref } = {} }) => ({
+    ...(container.env ?? []).map(({ name, value, valueFrom: { configMapKeyRef: ref, secretKeyRef } = {} }) => ({
       name,
-      value: value ?? configMap(ref?.name)[ref?.key ?? ''],
+      value: value ?? configMap(ref?.name)[ref?.key ?? ''] ?? secret(secretKeyRef?.name)[secretKeyRef?.key ?? ''],
     })),
   ];
   const given = commandLine(container).matchAll(/(?:^|\s)--([a-z][a-z\d-]*)(?:(?:=| +(?![-\\]))(\S+))?/g);

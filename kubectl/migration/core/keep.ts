@@ -1,6 +1,7 @@
 /** Makes the objects that the members still need outlive the old EtcdCluster, Helm release or GitOps application. */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
+import { isRecord } from '../../util/fields.ts';
 import { certificateOf } from './certificates.ts';
 import { inverse } from './merge-patch.ts';
 import type { Edit, Plan, Planning } from './migration.ts';
@@ -68,6 +69,16 @@ export const podDependencies = ({
     ...named('serviceAccount', serviceAccountName === 'default' ? [] : [serviceAccountName]),
   ];
 };
+
+/** The Secrets, volumes and service accounts that backup settings refer to, at any depth. */
+export const backupDependencies = (settings: unknown): Id[] =>
+  Object.entries(isRecord(settings) ? settings : {}).flatMap(([key, value]) => {
+    if (key === 'claimName') return named('volume', [String(value)]);
+    if (key === 'serviceAccountName') return named('serviceAccount', [String(value)]);
+    return key.endsWith('SecretRef') && isRecord(value)
+      ? named('secret', [String(value.name)])
+      : backupDependencies(value);
+  });
 
 /** Adds the Certificates, Issuers and CAs that renew these Secrets. */
 const withIssuers = (objects: Objects, ids: readonly Id[]): readonly Id[] => {

@@ -28,6 +28,7 @@ export type Settings = {
   readonly operatorNamespace: string;
   /** Whether the user named the cluster, rather than letting the command find it. */
   readonly isNamed: boolean;
+  readonly allNamespaces: boolean;
 };
 
 /** What planning needs, and where it reports. Planning continues after a refusal, so that all reasons are listed. */

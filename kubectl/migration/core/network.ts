@@ -14,12 +14,12 @@ type Pods = readonly Live<'pod'>[];
 export const selected = (pods: Pods, selector: Selector | undefined): Pods =>
   pods.filter(({ metadata }) => selector !== undefined && matchesSelector(metadata.labels ?? {}, selector));
 
+const isFinished = ({ status }: Live<'pod'>): boolean => ['Succeeded', 'Failed'].includes(status?.phase ?? '');
+
 export const selectsOthers = (p: Planning, members: Pods, selector: Selector | undefined): boolean =>
   selected(all(p.objects, 'pod'), selector).some(
     (pod) =>
-      !members.includes(pod) &&
-      !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '') &&
-      !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job'),
+      !members.includes(pod) && !isFinished(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job'),
   );
 
 /** Old and new Pods may name their ports differently, so only a number reaches both. */
@@ -102,6 +102,22 @@ export const planNetworkPolicies = (
       : [policy(`from-${metadata.name}`, { podSelector: spec?.podSelector, policyTypes: ['Egress'], egress })];
   });
   const policyTypes = [...new Set(covering.flatMap(({ spec }) => spec?.policyTypes ?? ['Ingress']))];
+  for (const type of policyTypes) {
+    const isolated = policies
+      .filter(({ spec }) => (spec?.policyTypes ?? ['Ingress']).includes(type))
+      .flatMap(({ spec }) => selected(all(p.objects, 'pod'), spec?.podSelector));
+    const open = selected(all(p.objects, 'pod'), old).find((pod) => !isolated.includes(pod) && !isFinished(pod));
+    if (open !== undefined)
+      p.refuse(
+        `No NetworkPolicy restricts the ${type} of Pod ${open.metadata.name}, so the migration's would cut it off. First cover all Pods that the StatefulSet selects, or none.`,
+      );
+  }
+  for (const { metadata, spec } of policies) {
+    if (spec?.policyTypes?.includes('Egress') && matchesSelector(snapshotSelector(p.target), spec.podSelector ?? {}))
+      p.warn(
+        `NetworkPolicy ${metadata.name} restricts the egress of snapshot Pods. Snapshots fail unless they can reach DNS, the members and the destination.`,
+      );
+  }
   const members: NetworkPolicyPeer[] = [{ podSelector: old }, { podSelector: fresh }];
   const operator = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': p.settings.operatorNamespace } },

@@ -1,5 +1,5 @@
 /** Plans the migration of a cluster of cozystack/etcd-operator, whose EtcdCluster and Services stay. */
-import { LABELS } from '../../../api/names.ts';
+import { clientServiceName, LABELS } from '../../../api/names.ts';
 import { peerFromNewCA } from './certificates.ts';
 import { type Found, foreignMembers } from './discover.ts';
 import { readProcess } from './etcd-process.ts';
@@ -36,6 +36,10 @@ export const planCozystack = (p: Planning, found: Found, overrides: Json): Omit<
     ...(peer && { tls: { peer: { secretRef: { name: peer.name } } } }),
     ...(settings.version !== undefined && { version: settings.version }),
   };
+  for (const { metadata } of owned('service'))
+    p.warn(
+      `The old Pods' DNS names in Service ${metadata.name} stop resolving. First move their clients to Service ${clientServiceName(target)}.`,
+    );
   const keepsBackup = cluster.spec.backup !== undefined && settings.backup !== undefined;
   if (keepsBackup) p.warn('The snapshot goes to the destination in spec.backup, not to the one in the flags.');
   return {

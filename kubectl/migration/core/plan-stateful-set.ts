@@ -6,7 +6,7 @@ import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnam
 import { convert } from '../../conversion/objects.ts';
 import type { Found } from './discover.ts';
 import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
-import { planKeeping, podDependencies } from './keep.ts';
+import { backupDependencies, planKeeping, podDependencies } from './keep.ts';
 import { merged } from './merge-patch.ts';
 import type { Mode, Plan, Planning } from './migration.ts';
 import { planNetworkPolicies, planServices, selected, selectsOthers, servicesOf } from './network.ts';
@@ -45,13 +45,19 @@ const checkScripts = (p: Planning, { source, name }: Found, { pod, container, fl
       `A script in StatefulSet ${name} adds or removes members, which can cost the quorum. First change it to start etcd directly.`,
     );
   }
+  if (source === 'bitnami')
+    p.warn(
+      'From chart version 11, set preUpgradeJob.enabled=false before any further upgrade, because that Job removes the new members.',
+    );
   const others = pod.containers.filter((one) => one !== container).map((one) => one.name);
   if (others.length === 0 || source === 'aenix') return;
   p.refuseUnlessNamed(`The other containers (${others.join(', ')}) stop for good when the old members are replaced.`);
 };
 
+const INSTALLER_KEYS = /^(meta\.helm\.sh|argocd\.argoproj\.io|\w+\.toolkit\.fluxcd\.io)\//;
+
 const checkOwnership = (
-  { objects, target, refuse }: Planning,
+  { objects, target, settings, refuse, refuseUnlessNamed }: Planning,
   set: Live<'statefulSet'>,
   aenix: Live<'aenixCluster'> | undefined,
 ): void => {
@@ -60,6 +66,15 @@ const checkOwnership = (
   if (owner !== undefined)
     refuse(
       `The StatefulSet belongs to ${owner.kind} ${owner.name}. Stop its controller and delete it with --cascade=orphan first.`,
+    );
+  for (const { kind, name } of aenix?.metadata.ownerReferences ?? [])
+    refuseUnlessNamed(
+      `The old EtcdCluster belongs to ${kind} ${name}, which may recreate it, and an undo does not restore that owner.`,
+    );
+  const { labels, annotations } = (aenix ?? set).metadata;
+  if (settings.allNamespaces && Object.keys({ ...labels, ...annotations }).some((key) => INSTALLER_KEYS.test(key)))
+    refuseUnlessNamed(
+      'Helm, Argo CD or Flux installed this cluster, so a controller that is not suspended may revert the migration.',
     );
   if (status?.currentRevision !== status?.updateRevision && status?.updatedReplicas !== spec?.replicas)
     refuse('Not all Pods match the template of the StatefulSet. Complete its rollout first.');
@@ -173,6 +188,8 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     { kind: 'service', name: service },
     ...servicesOf(p, pods).map((one) => idOf('service', one)),
     ...policies.used,
+    ...volumes.map((one) => idOf('volume', one)),
+    ...[spec.backup, ...schedules.map(({ body }) => body.spec)].flatMap(backupDependencies),
     ...podDependencies(etcd.pod),
     ...security.secrets.map((one): Id => ({ kind: 'secret', name: one.name })),
   ];

@@ -1,4 +1,4 @@
-/** Carries TLS and authentication over to the new spec. Neither is ever weakened to make a migration possible. */
+/** Carries TLS and authentication over to the new spec. Neither is weakened without the user's consent. */
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type Provided, peerFromNewCA, planClientTls, successorOf, supplied } from './certificates.ts';
 import { type EtcdProcess, isOn, secretOf } from './etcd-process.ts';
@@ -41,6 +41,8 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
     : flags['peer-cert-file'] || peerSecret
       ? successorOf(p, 'peer', secretOf(etcd, 'peer-cert-file'))
       : undefined;
+  for (const flag of Object.keys(flags).filter((one) => /crl-file$|-allowed-/.test(one)))
+    p.refuseUnlessNamed(`New members accept certificates that --${flag} rejects today.`);
   const password = rootPassword(p, etcd);
   const hasAuth = password !== undefined || enableAuth || rootWithoutPassword;
   if (hasAuth && client === undefined)

@@ -130,13 +130,19 @@ export const nextUndoStep = (o: Observed): Step => {
   if (phase !== 'Undoing' && phase !== 'Refusing') return record(o, { phase: 'Undoing' });
   const hasPassedChecks = clusterID !== undefined;
   const created = [...plan.prerequisites, ...plan.schedules].filter((one) => isCreated(o, one)).toReversed();
+  const issued = issuedSecrets(plan.prerequisites).filter(
+    ({ name }) => find(o.objects, 'secret', name)?.metadata.annotations?.['cert-manager.io/certificate-name'] === name,
+  );
+  const switched = plan.services.filter(
+    ({ name }) => find(o.objects, 'service', name)?.spec?.selector?.[LABELS.cluster] === plan.target,
+  );
   return (
     stopRemovals(o) ??
-    first(hasPassedChecks ? plan.services : [], (one) => patch(o, one, one.undo, 'Restoring the selector of')) ??
+    first(hasPassedChecks ? switched : [], (one) => patch(o, one, one.undo, 'Restoring the selector of')) ??
     patchTakeover(o, { clusterID: null, keepOldMembers: null }, 'Withdrawing the confirmation from') ??
     awaitRollback(o) ??
     releaseCluster(o) ??
-    first([...created, ...issuedSecrets(plan.prerequisites)], (one) => remove(o, one)) ??
+    first([...created, ...issued], (one) => remove(o, one)) ??
     (hasPassedChecks ? restoreOldObjects(o) : undefined) ?? {
       ...(refusal === undefined
         ? finish('Undone', 'The cluster runs as it did before the migration.')
