@@ -118,16 +118,18 @@ describe('a derived quota', () => {
   }
 });
 
-test('removing the annotation cancels a requested restart that has not replaced the member yet', async () => {
+test('removing the annotation cancels a requested restart that is being held', async () => {
   const harness = createHarness();
   try {
     await bootstrapped(harness, { replicas: 1, storage: { medium: 'Memory' } });
     const { uid } = harness.podOf(0).metadata;
     const annotate = (annotations: Record<string, string>): void =>
       harness.change(resources.etcdclusters, CLUSTER, ({ metadata }) => Object.assign(metadata, { annotations }));
-    harness.etcd.holdLearners(true);
     annotate({ [ANNOTATIONS.restartedAt]: 'now' });
-    await harness.until(({ pods }) => pods.length === 2, 'a stand-in is joining');
+    await harness.until(
+      ({ etcdCluster }) => etcdCluster?.status?.conditions?.some(({ reason }) => reason === 'RolloutHeld') === true,
+      'the rollout is held',
+    );
     annotate({});
     await harness.settled();
     assert.equal(harness.podOf(0).metadata.uid, uid);

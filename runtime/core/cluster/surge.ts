@@ -32,7 +32,10 @@ export const withoutStandIn = (s: ClusterState): ClusterState => {
 
 /** Whether a member is removed before its successor joins if there is no room for a stand-in. */
 export const mayRemoveFirst = ({ quorum }: ClusterState, { purpose }: Pick<Surge, 'purpose'>): boolean =>
-  (purpose === 'Deletion' || purpose === 'Rollout') && (quorum?.spec.replicas ?? 0) > 1;
+  (purpose === 'Deletion' || purpose === 'Rollout') &&
+  (quorum?.spec.replicas ?? 0) > 1 &&
+  // The new storage class may be what the stand-in failed on, in which case the successor would fail too.
+  quorum?.spec.replaceVolumes !== true;
 
 export const withNoRoom = (s: ClusterState, { standIn: _, ...surge }: Surge, noRoom: string): Surge => ({
   ...surge,

@@ -63,8 +63,14 @@ export const joiningSpec = (s: ClusterState, { name, spec }: Pick<ObservedMember
   // The old Pods of a takeover may have the cluster's label, but not a member's.
   if (hasOldMembers(s)) return withPod(countingOnly(spec.template, { key: LABELS.member, operator: 'Exists' }));
   const surge = activeSurge(s);
-  if (surge?.standIn === undefined || s.quorum?.status.operation?.target !== name) return spec;
+  if (s.quorum?.status.operation?.target !== name) return spec;
   // A successor shares its name with its predecessor, whose Pod may still be terminating.
+  if (surge?.standIn === undefined) {
+    const hasPredecessor = s.slots.some(({ member, strayPods }) => member.name === name && strayPods.length > 0);
+    return hasPredecessor
+      ? withPod(countingOnly(spec.template, { key: LABELS.member, operator: 'NotIn', values: [name] }))
+      : spec;
+  }
   const values = name === surge.standIn ? [surge.member] : [surge.standIn, name];
   const pod = countingOnly(spec.template, { key: LABELS.member, operator: 'NotIn', values });
   return withPod(name === surge.standIn || name === surge.member ? avoiding(pod, surge) : pod);

@@ -35,7 +35,7 @@ const elapsedMs = (s: Listed, { since }: { readonly since: string }): number => 
 
 const clearSurge = (why: string): Step => ({ do: 'RecordSurge', why, records: { surge: undefined } });
 
-/** The learner beyond `replicas`, while it has no Pod on a node. */
+/** The learner beyond `replicas`, while it has no Pod on a node, or the node cannot attach its volume or network. */
 const unplacedLearner = (s: Listed): Slot | undefined =>
   s.occupied.length > s.quorum.spec.replicas
     ? s.occupied.find(
@@ -43,19 +43,21 @@ const unplacedLearner = (s: Listed): Slot | undefined =>
           member.name === s.quorum.status.operation?.target &&
           entry.known &&
           entry.value?.isLearner === true &&
-          pod?.node === undefined,
+          (pod?.node === undefined || pod.container.waitingReason === 'ContainerCreating'),
       )
     : undefined;
 
 const findLackOfRoom = (s: Listed, surge: Surge, hasStandIn: boolean): string | undefined => {
   const { operation } = s.quorum.status;
   if (operation === undefined) {
-    const lacksSlot = !hasStandIn && s.occupied.length === s.quorum.spec.replicas && freeSlot(s) === undefined;
-    const timeoutMs = mayRemoveFirst(s, surge) ? SLOT_TIMEOUT_MS : GIVE_UP_AFTER_MS;
+    const lacksSlot = s.occupied.length === s.quorum.spec.replicas && freeSlot(s) === undefined;
+    const timeoutMs = !hasStandIn && mayRemoveFirst(s, surge) ? SLOT_TIMEOUT_MS : GIVE_UP_AFTER_MS;
     return lacksSlot && elapsedMs(s, surge) >= timeoutMs ? 'Crossplane did not create its EtcdMember' : undefined;
   }
   const learner = unplacedLearner(s);
-  const timeoutMs = !hasStandIn && mayRemoveFirst(s, surge) ? FALLBACK_AFTER_MS : GIVE_UP_AFTER_MS;
+  // A Pod that has a node may only be pulling its image.
+  const timeoutMs =
+    !hasStandIn && learner?.pod?.node === undefined && mayRemoveFirst(s, surge) ? FALLBACK_AFTER_MS : GIVE_UP_AFTER_MS;
   if (learner === undefined || elapsedMs(s, operation) < timeoutMs) return undefined;
   const { pod, volume } = learner;
   if (pod === undefined) return 'its Pod or volume could not be created';

@@ -76,8 +76,8 @@ export const rollOut: Rule<Listed> = {
       return transferLeadership(s, slot, pod) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [pod] };
     }
     const why = 'its settings changed and its data would not survive a restart';
-    // The only copy of the data does not move to another medium by itself.
-    const isHeld = s.occupied.length === 1 && slot.memory !== slot.volatile;
+    // Losing the stand-in of a single member costs the quorum, and an in-memory survivor cannot be recovered from.
+    const isHeld = s.occupied.length === 1;
     return (
       (isHeld ? undefined : moveMember(s, { slot, purpose: 'Rollout', why })) ??
       reportNoRoom(s) ?? {
