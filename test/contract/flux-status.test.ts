@@ -48,6 +48,7 @@ const STATES = {
   'is rolling out new options': 'rolling-out',
   'matches its spec': 'healthy',
   'is paused': 'paused',
+  'has `spec.suspend` and no pending change': 'suspended',
   'serves, but needs your decision': 'rollout-held',
   'has a rejected spec': 'upgrade-refused',
   'has lost one of three nodes': 'node-lost',

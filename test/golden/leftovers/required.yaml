@@ -4,7 +4,7 @@ metadata:
   name: demo-0
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-0}
   deletionTimestamp: "2026-01-01T00:00:00Z"
   finalizers: [etcd-operator.cozystack.io/member]
 spec:
@@ -23,7 +23,7 @@ metadata:
   name: demo-1
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-1}
   deletionTimestamp: "2026-01-01T00:00:00Z"
   finalizers: [etcd-operator.cozystack.io/member]
 spec:
@@ -42,7 +42,7 @@ metadata:
   name: demo-2
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-2}
   deletionTimestamp: "2026-01-01T00:00:00Z"
   finalizers: [etcd-operator.cozystack.io/member]
 spec:
@@ -61,7 +61,7 @@ metadata:
   name: demo-3
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-3}
   deletionTimestamp: "2026-01-01T00:00:00Z"
   finalizers: [etcd-operator.cozystack.io/member]
 spec:
@@ -80,7 +80,7 @@ metadata:
   name: demo-4
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-4}
   deletionTimestamp: "2026-01-01T00:00:00Z"
   finalizers: [etcd-operator.cozystack.io/member]
 spec:

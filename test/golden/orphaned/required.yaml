@@ -4,7 +4,7 @@ metadata:
   name: demo-0
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-0}
 spec:
   clusterName: demo
 status:
@@ -21,7 +21,7 @@ metadata:
   name: demo-2
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-2}
 spec:
   clusterName: demo
 status:
@@ -38,7 +38,7 @@ metadata:
   name: demo-3
   namespace: team-a
   generation: 1
-  labels: {etcd-operator.cozystack.io/cluster: demo}
+  labels: {etcd-operator.cozystack.io/cluster: demo, etcd-operator.cozystack.io/member: demo-3}
 spec:
   clusterName: demo
 status:

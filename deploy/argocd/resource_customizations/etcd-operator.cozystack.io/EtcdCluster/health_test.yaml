@@ -56,6 +56,10 @@ tests:
       message: "replicas is 0: identity and volumes are kept"
     inputPath: testdata/paused.yaml
   - healthStatus:
+      status: Suspended
+      message: spec.suspend is true, so members are neither changed nor repaired
+    inputPath: testdata/suspended.yaml
+  - healthStatus:
       status: Degraded
       message: "the cluster runs etcd 3.6.16 but the spec requests 3.4.0: downgrade one minor version at a time; set version to 3.5.x or stay at 3.6.x"
     inputPath: testdata/upgrade-refused.yaml
