@@ -4,7 +4,7 @@ import { CommandError } from '../cli/command-error.ts';
 import { describeForbidden } from '../cli/task.ts';
 import { nextApplyStep } from './core/apply.ts';
 import { DISCOVERY_KINDS, discover, type Found } from './core/discover.ts';
-import { MIGRATION, type Migration } from './core/migration.ts';
+import { MIGRATION, type Migration, recordName } from './core/migration.ts';
 import { ALL_KINDS, KINDS, type Live, type Objects } from './core/objects.ts';
 import { planMigration, plannedSpec } from './core/plan.ts';
 import { clusterOf, type Observed, type Step } from './core/step.ts';
@@ -115,7 +115,11 @@ export const survey = async (api: Api, only: string | undefined, request: Reques
         everything[kind]?.filter(({ metadata }) => metadata.namespace === namespace),
       ]),
     );
-    for (const [name, secret] of begun) if (isWanted(name)) await add(name, resume(scope, request, secret));
+    for (const [name, secret] of begun) {
+      // The other commands know the cluster by its new name, so that is accepted too.
+      if (isWanted(name) || secret.metadata.name === recordName(request.name ?? ''))
+        await add(name, resume(scope, request, secret));
+    }
     for (const found of request.undoes ? [] : discover(objects)) {
       if (isWanted(found.name) && !begun.has(found.name)) await add(found.name, planFound(scope, request, found));
     }

@@ -1,4 +1,5 @@
 /** Tests what the plugin, the metrics and Argo CD show for adopted and suspended clusters, against the full operator. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ctl } from '../../kubectl/commands/ctl/command.ts';
@@ -6,6 +7,7 @@ import { defrag } from '../../kubectl/commands/defrag/command.ts';
 import { explain } from '../../kubectl/commands/explain/command.ts';
 import { lead } from '../../kubectl/commands/lead/command.ts';
 import { logs } from '../../kubectl/commands/logs/command.ts';
+import { replace } from '../../kubectl/commands/replace/command.ts';
 import { status } from '../../kubectl/commands/status/command.ts';
 import { loadClusterPage } from '../../kubectl/commands/ui/command.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -33,6 +35,7 @@ describe('a cluster that is adopted in place', () => {
     assert.deepEqual([page.measures.map(({ pod }) => pod), page.database.volume], [OLD_PODS, undefined]);
     assert.match(await scrapeMetrics(harness), /are="serving"\} 3\n.*are="voters"\} 3/);
     for (const object of [harness.etcdCluster, harness.quorum]) assert.equal(argoHealth(object), 'Healthy');
+    assert.match((await runPlugin(ctx, replace, 'demo-1')).text, /adopted in place/);
     await assert.rejects(runPlugin(ctx, lead, 'mydb-1'), /adopted in place/);
     assert.match((await runPlugin(ctx, lead, 'demo-1')).text, /adopted in place/);
   });
@@ -103,6 +106,7 @@ describe('a suspended cluster', () => {
     assert.equal(code, 0);
     assert.match(text, /^demo is suspended\. It is serving.*remove spec\.suspend/s);
     assert.match((await runPlugin(ctx, status)).text, /demo +suspended +3\/3/);
+    assert.match((await runPlugin(ctx, replace, 'demo-1')).text, /is suspended/);
     assert.match((await runPlugin(ctx, defrag, 'demo')).text, /is suspended/);
     assert.match((await runPlugin(ctx, lead, `demo-${(harness.leader() + 1) % 3}`)).text, /is suspended/);
     assert.match(await scrapeMetrics(harness), /cluster_suspended\{.*cluster="demo"\} 1/);

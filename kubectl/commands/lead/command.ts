@@ -1,23 +1,9 @@
 /** `kubectl etcd lead`: annotates an EtcdMember, so that the operator transfers leadership to it once that is safe. */
 
-import { resources } from '../../../runtime/ports/kube.ts';
-import type { Command, CommandContext } from '../../cli/command.ts';
-import { CommandError } from '../../cli/command-error.ts';
-import { createReader, readAll } from '../../cli/read.ts';
+import type { Command } from '../../cli/command.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
-import { adoptedMembers } from '../../cluster/adopted.ts';
 import { annotateMember, readMember } from '../replace/command.ts';
-import { ADOPTED_REFUSAL, buildLeaderChange, hasLeadRequest, type LeaderChange } from './model.ts';
-
-/** `status` lists adopted Pods as members, so it would be confusing to report only that there is no such EtcdMember. */
-const explainMissingMember = async (ctx: CommandContext, name: string, error: unknown): Promise<never> => {
-  if (!(error instanceof CommandError)) throw error;
-  const connection = await ctx.connect();
-  const quorums = await readAll(createReader(connection, ctx), resources.etcdquorums, connection.namespace).catch(
-    () => [],
-  );
-  throw quorums.flatMap(adoptedMembers).some(({ pod }) => pod === name) ? new CommandError(ADOPTED_REFUSAL) : error;
-};
+import { buildLeaderChange, hasLeadRequest, type LeaderChange } from './model.ts';
 
 export const lead: Command = {
   name: 'lead',
@@ -39,7 +25,7 @@ ${TASK_CODES_TEXT}`,
         await annotateMember(ctx, name, 'lead');
         requestedAt = ctx.now();
       };
-      return { report: await poll().catch((error: unknown) => explainMissingMember(ctx, name, error)), submit, poll };
+      return { report: await poll(), submit, poll };
     },
   }),
 };

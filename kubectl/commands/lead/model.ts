@@ -21,7 +21,7 @@ const REPORTED_WITHIN_MS = 60_000;
 export const hasLeadRequest = ({ metadata }: EtcdMember): boolean =>
   metadata.annotations?.[ANNOTATIONS.lead] !== undefined;
 
-export const ADOPTED_REFUSAL = 'Leadership cannot be transferred to a member that was adopted in place.';
+const ADOPTED_REFUSAL = 'Leadership cannot be transferred to a member that was adopted in place.';
 
 /** `requestedAt` is when the request was last observed, or undefined if none has been submitted. */
 export const buildLeaderChange = (

@@ -62,6 +62,7 @@ describe('kubectl etcd migrate', () => {
 
   it('prints the time and the changes for Git, but no password', async () => {
     const world = await worldWith(SETUPS.bitnami);
+    world.set('volume', 'backups', {});
     const { output } = await world.run({ apply: true, backupPvcClaim: 'backups' }, { answer: () => 'yes' });
     assert.match(
       output,
@@ -312,6 +313,18 @@ describe('kubectl etcd migrate', () => {
       String((await (await worldWith(SETUPS.adoptedByCozystack)).apply()).warnings),
       /mydb-headless stop resolving/,
     );
+  });
+
+  it('refuses a snapshot volume that does not exist', async () => {
+    const world = await worldWith(SETUPS.plain);
+    const { says } = await world.apply({ skipBackup: false, backupPvcClaim: 'typo' });
+    assert.match(String(says), /typo, which the snapshot needs, does not exist/);
+    assert.deepEqual(world.writes, []);
+  });
+
+  it('undoes a migration by the name of the new cluster', async () => {
+    const world = await migrated([SETUPS.plain]);
+    assert.equal((await world.apply({ undo: true }, 'mydb-new')).stage, 'Undone');
   });
 
   it('protects the data and backup volumes', async () => {

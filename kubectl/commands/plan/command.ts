@@ -18,6 +18,7 @@ import { type Command, type CommandArgs, type CommandContext, reporting } from '
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
 import { readInstalled } from '../../cli/read-installed.ts';
+import { isAdoptedInPlace } from '../../cluster/adopted.ts';
 import {
   type ClusterForecast,
   DISRUPTIVE_STEPS,
@@ -316,7 +317,9 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
   const desired = userSpec(validated);
   if (isTakingOver(running, desired)) {
     throw new CommandError(
-      `${name} is taking over an existing cluster, and changes cannot be simulated until that completes. See docs/guides/migration.md`,
+      isAdoptedInPlace(running?.quorum)
+        ? `${name} has members that were adopted in place, so changes cannot be simulated. A change to replicas, volumes or Pods replaces all of them, after which the migration cannot be undone. See docs/guides/adoption.md`
+        : `${name} is taking over an existing cluster, and changes cannot be simulated until that completes. See docs/guides/migration.md`,
     );
   }
   if (running !== undefined) assertNoPendingDefaults(running.etcdCluster, desired, notShown);

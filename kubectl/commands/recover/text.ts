@@ -17,7 +17,7 @@ const COPY_NOTE = '1. Recovering this copy does not affect the original cluster'
 
 const bringBackText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
   colourize(page, 'bold', '1. Bring the other members back if you can, which loses no data'),
-  ...(stage === 'Returning'
+  ...(stage === 'Returning' && !troubles.some(({ reason }) => reason === 'ClusterSuspended')
     ? indented(page, 'Wait: they may still come back on their own, so the operator does not offer a recovery yet.')
     : []),
   ...troubles.flatMap((problem) => indented(page, `${problem.member}: ${formatCause(now, problem)}`)),
@@ -35,7 +35,7 @@ const sourceRow = ({ kind, name, revision = '?', takenAt, loses }: RecoverySourc
 const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] => [
   colourize(page, 'bold', '2. Review the surviving data and what recovering from it would lose'),
   ...(data.length === 0
-    ? indented(page, 'The operator found no member or snapshot with data.')
+    ? indented(page, 'The operator found no snapshot, and no running member with data.')
     : table(
         { ...page, width: page.width - 4 },
         ['DATA', 'KIND', 'REVISION', 'CREATED', 'LOST'],

@@ -2,6 +2,7 @@
  * `kubectl etcd replace` deletes an EtcdMember so that the operator replaces it. `kubectl etcd retry` annotates one
  * that the operator has stopped repairing. The operator does the rest, even if the plugin exits.
  */
+
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
@@ -9,9 +10,10 @@ import type { Command, CommandContext } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readAll, readCluster } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { adoptedMembers } from '../../cluster/adopted.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
 import { colourize, type Page, wrap } from '../../util/terminal.ts';
-import { followReplacement, type MemberReplacement, planReplacement } from './model.ts';
+import { followReplacement, type MemberReplacement, planReplacement, REPLACE_ADOPTED } from './model.ts';
 import { buildRetry, type MemberRetry } from './retry.ts';
 
 const kind = resources.etcdmembers as Resource<EtcdMember>;
@@ -30,6 +32,10 @@ export const readMember = async (ctx: CommandContext, name: string): Promise<Fou
   const member = members.find(({ metadata }) => metadata.name === name);
   const cluster = member?.metadata.labels?.[LABELS.cluster];
   if (member === undefined || cluster === undefined) {
+    // `status` lists adopted Pods as members, so it would be confusing to report only that there is no such EtcdMember.
+    const quorums = await readAll(reader, resources.etcdquorums, namespace).catch(() => []);
+    if (quorums.flatMap(adoptedMembers).some(({ pod }) => pod === name))
+      throw new CommandError(`${name} was adopted in place and has no EtcdMember. ${REPLACE_ADOPTED}`);
     const known = members.map(({ metadata }) => metadata.name).slice(0, 20);
     throw new CommandError(
       `Namespace ${namespace} has no EtcdMember ${name}. ${known.length === 0 ? 'It has no members.' : `It has: ${known.join(', ')}.`}`,

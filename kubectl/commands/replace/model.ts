@@ -1,9 +1,11 @@
 /** Builds the result of `replace`: whether a member can be replaced safely, and the progress of the replacement. */
+
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
+import { isAdoptedInPlace } from '../../cluster/adopted.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -36,6 +38,8 @@ const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[]
 
 const list = (names: readonly string[]): string => names.join(' and ') || 'none';
 
+export const REPLACE_ADOPTED = 'To replace all adopted members, set spec.takeover.mode to Join.';
+
 /** Why the member cannot be replaced now. */
 const findBlocker = (
   observed: ObservedCluster,
@@ -46,7 +50,8 @@ const findBlocker = (
 ): Refusal | undefined => {
   const { name: cluster } = observed;
   const name = member.metadata.name ?? '';
-  const { phase, operation, restoring, clusterID } = ifKnown(observed.quorum)?.status ?? {};
+  const quorum = ifKnown(observed.quorum);
+  const { phase, operation, restoring, clusterID } = quorum?.status ?? {};
   const follow = { purpose: 'wait until that has finished', command: kubectl(`etcd status ${cluster} --watch`) };
   if (clusterID === undefined)
     return [`${cluster} has not bootstrapped yet. Until then, the operator replaces its members automatically.`];
@@ -56,6 +61,9 @@ const findBlocker = (
       ...startRecovery({ cluster, serving: false }, kubectl),
     ];
   }
+  if (quorum?.spec.suspend === true) return [`${cluster} is suspended. Remove spec.suspend first.`];
+  if (isAdoptedInPlace(quorum))
+    return [`${name} is empty, because the members were adopted in place. ${REPLACE_ADOPTED}`];
   if (phase === 'Paused') {
     return [`${cluster} is paused, so a new member could not replicate the data. Raise spec.replicas first.`];
   }

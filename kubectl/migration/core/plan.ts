@@ -1,7 +1,9 @@
 /** Plans a migration from the objects of a namespace. Whether etcd itself can be taken over is for the operator to say. */
+
 import { MAX_CLUSTER_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Found } from './discover.ts';
+import { backupDependencies } from './keep.ts';
 import { merged } from './merge-patch.ts';
 import { type Plan, type Planning, recordName } from './migration.ts';
 import { find, type Id, type Json, type Manifest, type Objects, title } from './objects.ts';
@@ -54,6 +56,9 @@ export const planMigration = (
   for (const id of [...createdBy(plan), ...issuedSecrets(plan.prerequisites), record]) {
     if (find(objects, id.kind, id.name))
       p.refuse(`${title(id)} already exists. Delete it if it is unused, or choose another --name.`);
+  }
+  for (const id of backupDependencies(settings.backup)) {
+    if (!find(objects, id.kind, id.name)) p.refuse(`${title(id)}, which the snapshot needs, does not exist.`);
   }
   return { plan, refusals };
 };

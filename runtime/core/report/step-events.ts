@@ -95,7 +95,7 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       return {
         type: 'Normal',
         reason: 'TakingOver',
-        message: `taking EtcdSnapshot ${step.name} before new members join`,
+        message: `taking EtcdSnapshot ${step.name} of the old members first`,
       };
     case 'ScaleDownStatefulSet':
       return {
