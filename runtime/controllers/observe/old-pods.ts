@@ -5,7 +5,7 @@ import type { ObservedOldPod, ObservedQuorum } from '../../core/cluster/observed
 import { resources, type Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
 import { isDeleting } from './metadata.ts';
-import { observedContainer } from './pods.ts';
+import { isReady, observedContainer } from './pods.ts';
 
 const observedOldPod = (ctx: ControllerContext, pod: Stored<Pod>, ordinal: number): ObservedOldPod => {
   const { metadata, spec, status } = pod;
@@ -16,7 +16,7 @@ const observedOldPod = (ctx: ControllerContext, pod: Stored<Pod>, ordinal: numbe
     ips: (status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []),
     subdomain: spec?.subdomain,
     deleting: isDeleting(ctx, pod),
-    ready: status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true,
+    ready: isReady(pod),
     cluster: metadata.labels?.[LABELS.cluster],
     role: metadata.labels?.[LABELS.role],
     hasVolume: spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined) === true,

@@ -18,10 +18,12 @@ import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { observeNodeByName, readZone } from './nodes.ts';
 import { observeSeed, podPhase } from './seed-pods.ts';
 
-/** Whether the client Service routes to this Pod. */
-export const isServing = ({ metadata, status }: Stored<Pod>): boolean =>
-  metadata.labels?.[LABELS.role] === ROLE_VOTER &&
+export const isReady = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
+
+/** Whether the client Service routes to this Pod. */
+export const isServing = (pod: Stored<Pod>): boolean =>
+  pod.metadata.labels?.[LABELS.role] === ROLE_VOTER && isReady(pod);
 
 const exitOf = (state: ContainerState | undefined): ObservedContainer['lastExit'] =>
   state?.terminated === undefined
@@ -105,7 +107,7 @@ export const observedPod = async (
     host,
     zone: node === undefined ? undefined : readZone(ctx.caches.nodes.get('', node)),
     ip,
-    ready: condition('Ready')?.status === 'True',
+    ready: isReady(pod),
     unschedulable: unschedulable(pod),
     scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
     createdAt: milliseconds(metadata.creationTimestamp) ?? ctx.clock.now(),
