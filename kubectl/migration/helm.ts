@@ -4,8 +4,8 @@
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
+import { applyMergePatch, isApplied } from '../util/merge-patch.ts';
 import { HELM_KEEP } from './core/keep.ts';
-import { isApplied, merged } from './core/merge-patch.ts';
 import type { Edit, Plan } from './core/migration.ts';
 import { type Json, KINDS, type Live } from './core/objects.ts';
 
@@ -36,7 +36,7 @@ export const releaseEdit = async (
     const object = parseFirstDocument({ name: `Secret ${name}`, text }).value as KubeObject | undefined;
     const isKept = kept.some((id) => KINDS[id.kind].kind === object?.kind && id.name === object.metadata?.name);
     return isKept && !isApplied(object?.metadata?.annotations, HELM_KEEP)
-      ? `${marker}${JSON.stringify(text)}\n${toYaml(merged(object, { metadata: { annotations: HELM_KEEP } }))}`
+      ? `${marker}${JSON.stringify(text)}\n${toYaml(applyMergePatch(object, { metadata: { annotations: HELM_KEEP } }))}`
       : text;
   };
   const restore = (text: string): string =>

@@ -1,7 +1,7 @@
 /** The report of `kubectl etcd migrate`, which `-o json` prints. */
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { pluralize } from '../../api/pluralize.ts';
-import { merged } from './core/merge-patch.ts';
+import { applyMergePatch } from '../util/merge-patch.ts';
 import { type Migration, type Mode, type Plan, recordName, type Source } from './core/migration.ts';
 import { distinct, find, type Id, type Json, type Manifest, type Objects, title, toObject } from './core/objects.ts';
 import { createdBy, plannedSpec } from './core/plan.ts';
@@ -71,9 +71,11 @@ const serviceManifests = ({ kept, services }: Plan, objects: Objects): Manifest[
     };
     const body = {
       metadata: { labels: own(service.metadata.labels), annotations: own(service.metadata.annotations) },
-      spec: merged(service.spec, assigned),
+      spec: applyMergePatch(service.spec, assigned),
     };
-    return [{ kind: 'service', name, body: merged(body, services.find((one) => one.name === name)?.patch ?? {}) }];
+    return [
+      { kind: 'service', name, body: applyMergePatch(body, services.find((one) => one.name === name)?.patch ?? {}) },
+    ];
   });
 
 export const describeMigration = (
@@ -87,7 +89,7 @@ export const describeMigration = (
   const mode = live?.takeover?.mode ?? plan.mode;
   const about = { namespace, name, source, target, mode, ...omitUndefined({ clusterID }) };
   if (undoes) return { ...about, steps: undoSteps(plan) };
-  const spec = merged(live ?? plannedSpec(plan, objects), { crossplane: null });
+  const spec = applyMergePatch(live ?? plannedSpec(plan, objects), { crossplane: null });
   const cluster: Manifest = { kind: 'cluster', name: target, body: { spec } };
   const commit = [
     cluster,

@@ -18,11 +18,11 @@ import {
   type Site,
 } from '../../../test/acceptance/migrate/sources.ts';
 import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
-import { merged } from '../../migration/core/merge-patch.ts';
 import { ALL_KINDS, type Json, KINDS, type Kind, type Live } from '../../migration/core/objects.ts';
 import { encodeRelease } from '../../migration/helm.ts';
 import { ACCESS_REVIEWS } from '../../migration/preflight.ts';
 import type { ClusterReport } from '../../migration/report.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
 import { createFakeApi, NAMESPACE, NOW, runAs, type User } from '../user.fixture.ts';
 import { migrate } from './command.ts';
 
@@ -60,7 +60,7 @@ export class World implements Site {
 
   /** Creates or patches an object without validation. */
   set(kind: Kind, name: string, patch: Json): Stored<KubeObject> {
-    const body = merged(this.get(kind, name) ?? { metadata: { name, namespace: NAMESPACE } }, patch);
+    const body = applyMergePatch(this.get(kind, name) ?? { metadata: { name, namespace: NAMESPACE } }, patch);
     return this.api.store.put(KINDS[kind], JSON.parse(JSON.stringify(body))) as Stored<KubeObject>;
   }
 
@@ -82,7 +82,7 @@ export class World implements Site {
       this.set(
         'pod',
         pod,
-        merged(spec?.template, { metadata: { ownerReferences: ownedBy(stored) }, spec: { volumes } }),
+        applyMergePatch(spec?.template, { metadata: { ownerReferences: ownedBy(stored) }, spec: { volumes } }),
       );
     }
     return stored;

@@ -5,9 +5,10 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../../../test/controllers/harness.ts';
 import { bootstrappedWithTls } from '../../../test/controllers/tls-secrets.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
 import { forbidding, runAs, type User } from '../user.fixture.ts';
 import { plan } from './command.ts';
-import { applyMergePatch, type Patch } from './edit.ts';
+import type { Patch } from './edit.ts';
 
 let harness: Harness;
 

@@ -5,14 +5,8 @@ import { CommandError } from '../../cli/command-error.ts';
 import type { NotShown } from '../../cluster/observed.ts';
 import { findSpecMistakes } from '../../files/spec-mistakes.ts';
 import { withoutNulls } from '../../util/fields.ts';
-import {
-  applyMergePatch,
-  classifyDryRunError,
-  findFieldManager,
-  type Patch,
-  parseAssignments,
-  parseWarnings,
-} from './edit.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
+import { classifyDryRunError, findFieldManager, type Patch, parseAssignments, parseWarnings } from './edit.ts';
 import { readClusterFile } from './file.ts';
 
 export type Edit = {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { applyMergePatch, classifyDryRunError, findFieldManager, parseAssignments } from './edit.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
+import { classifyDryRunError, findFieldManager, parseAssignments } from './edit.ts';
 
 describe('field=value arguments', () => {
   it('become one merge patch, in which null removes a field', () => {

@@ -20,18 +20,6 @@ const parseAssignment = (arg: string): Patch | undefined => {
 const isObject = (value: unknown): value is Patch =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Applies a merge patch as the API server does. */
-export const applyMergePatch = (object: unknown, patch: Patch): Patch => {
-  const before = isObject(object) ? object : {};
-  const changed = Object.entries(patch).map(([field, value]) => [
-    field,
-    isObject(value) ? applyMergePatch(before[field], value) : value,
-  ]);
-  return Object.fromEntries(
-    Object.entries({ ...before, ...Object.fromEntries(changed) }).filter(([, value]) => value !== null),
-  );
-};
-
 /** Combines all arguments into one patch, or returns the first invalid one. */
 export const parseAssignments = (args: readonly string[]): { readonly wrong: string } | { readonly patch: Patch } => {
   let patch: Patch = {};

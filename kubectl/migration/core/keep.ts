@@ -2,8 +2,8 @@
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
 import { isRecord } from '../../util/fields.ts';
+import { inverse } from '../../util/merge-patch.ts';
 import { certificateOf } from './certificates.ts';
-import { inverse } from './merge-patch.ts';
 import type { Edit, Plan, Planning } from './migration.ts';
 import {
   ALL_KINDS,

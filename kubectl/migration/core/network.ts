@@ -3,9 +3,9 @@ import type { ServicePort } from 'kubernetes-types/core/v1.js';
 import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
 import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../api/names.ts';
 import { matchesSelector, type Selector } from '../../../api/selectors.ts';
+import { replacing } from '../../util/merge-patch.ts';
 import type { EtcdProcess } from './etcd-process.ts';
 import { edit } from './keep.ts';
-import { replacing } from './merge-patch.ts';
 import type { Edit, Planning } from './migration.ts';
 import { all, type Id, idOf, type Live, type Manifest } from './objects.ts';
 

@@ -1,10 +1,10 @@
 /** Plans the migration of a cluster of cozystack/etcd-operator, whose EtcdCluster and Services stay. */
 import { clientServiceName, LABELS } from '../../../api/names.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
 import { peerFromNewCA } from './certificates.ts';
 import { type Found, foreignMembers } from './discover.ts';
 import { readProcess } from './etcd-process.ts';
 import { edit, withoutOwners } from './keep.ts';
-import { merged } from './merge-patch.ts';
 import type { Plan, Planning } from './migration.ts';
 import { all, find, idOf, isOwnedBy, type Json, type Kind, type Live } from './objects.ts';
 import { usesPeerAutoTLS } from './security.ts';
@@ -47,7 +47,9 @@ export const planCozystack = (p: Planning, found: Found, overrides: Json): Omit<
     target,
     mode: 'Join',
     pods: owned('pod').map(({ metadata }) => metadata.name),
-    cluster: edit('cluster', cluster, { spec: merged(spec, { ...overrides, ...(keepsBackup && { backup: null }) }) }),
+    cluster: edit('cluster', cluster, {
+      spec: applyMergePatch(spec, { ...overrides, ...(keepsBackup && { backup: null }) }),
+    }),
     prerequisites: peer?.manifests ?? [],
     kept: [],
     owned: [],

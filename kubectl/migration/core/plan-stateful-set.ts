@@ -4,10 +4,10 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
 import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnami/preparation.ts';
 import { convert } from '../../conversion/objects.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
 import type { Found } from './discover.ts';
 import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
 import { backupDependencies, planKeeping, podDependencies } from './keep.ts';
-import { merged } from './merge-patch.ts';
 import type { Mode, Plan, Planning } from './migration.ts';
 import { planNetworkPolicies, planServices, selected, selectsOthers, servicesOf } from './network.ts';
 import {
@@ -126,7 +126,7 @@ const convertSchedules = (
   warnings.forEach(p.warn);
   const first = p.settings.skipBackup || p.settings.backup !== undefined ? undefined : manifests[0];
   return {
-    inline: first === undefined ? {} : { backup: merged(first.spec, { clusterRef: null }) },
+    inline: first === undefined ? {} : { backup: applyMergePatch(first.spec, { clusterRef: null }) },
     schedules: manifests
       .filter((one) => one !== first)
       .map(({ metadata: { name }, spec }) => ({
@@ -163,7 +163,7 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
   const { inline, schedules } = convertSchedules(p, oldSchedules);
   const base = aenix === undefined ? statefulSetSpec(p, etcd, pods) : aenixSpec(p, aenix);
   const spec = [{ replicas, version, storage: storageOf(volumes) }, security.spec, inline, overrides].reduce(
-    merged,
+    applyMergePatch,
     base,
   );
   const isChanged = spec.replicas !== replicas || (running !== undefined && spec.version !== running);
@@ -201,7 +201,7 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     cluster: {
       kind: 'cluster',
       name: target,
-      body: { spec: merged(spec, { takeover: { mode, statefulSet: name, service } }) },
+      body: { spec: applyMergePatch(spec, { takeover: { mode, statefulSet: name, service } }) },
     },
     prerequisites: [...policies.manifests, ...security.secrets.flatMap(({ manifests }) => manifests)],
     ...planKeeping(p, needed, aenix),

@@ -2,9 +2,9 @@
 
 import { MAX_CLUSTER_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { applyMergePatch } from '../../util/merge-patch.ts';
 import type { Found } from './discover.ts';
 import { backupDependencies } from './keep.ts';
-import { merged } from './merge-patch.ts';
 import { type Plan, type Planning, recordName } from './migration.ts';
 import { find, type Id, type Json, type Manifest, type Objects, title } from './objects.ts';
 import { planCozystack } from './plan-cozystack.ts';
@@ -21,7 +21,7 @@ export const issuedSecrets = (manifests: readonly Manifest[]): Id[] =>
   manifests.filter(({ kind }) => kind === 'certificate').map(({ name }) => ({ kind: 'secret', name }));
 
 export const plannedSpec = ({ cluster, target }: Plan, objects: Objects): Json =>
-  ('body' in cluster ? cluster.body : merged(find(objects, 'cluster', target), cluster.patch)).spec as Json;
+  ('body' in cluster ? cluster.body : applyMergePatch(find(objects, 'cluster', target), cluster.patch)).spec as Json;
 
 export const planMigration = (
   input: Omit<Planning, 'target' | 'warn' | 'refuse' | 'refuseUnlessNamed'>,

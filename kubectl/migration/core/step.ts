@@ -1,6 +1,6 @@
 /** The steps of a migration, and the building blocks that applying and undoing share. */
 import { equalJson } from '../../../api/equal-json.ts';
-import { isApplied, merged } from './merge-patch.ts';
+import { applyMergePatch, isApplied } from '../../util/merge-patch.ts';
 import { type Edit, MIGRATION, type Migration, type Plan } from './migration.ts';
 import { find, type Id, type Json, type Live, type Manifest, type Objects, title } from './objects.ts';
 
@@ -64,7 +64,7 @@ export const create = ({ objects, migration }: Observed, manifest: Manifest): St
         do: 'Create',
         kind: manifest.kind,
         name: manifest.name,
-        body: merged(manifest.body, { metadata: { annotations: { [MIGRATION]: migration.plan.target } } }),
+        body: applyMergePatch(manifest.body, { metadata: { annotations: { [MIGRATION]: migration.plan.target } } }),
         says: `Creating ${title(manifest)}`,
       }
     : undefined;
@@ -93,7 +93,7 @@ export const currentStatus = (o: Observed): Live<'quorum'>['status'] => {
   const quorum = quorumOf(o);
   const isCurrent =
     quorum?.status?.observedGeneration === quorum?.metadata.generation &&
-    equalJson(merged(quorum?.spec.takeover, { snapshotFirst: null }), clusterOf(o)?.spec.takeover ?? {});
+    equalJson(applyMergePatch(quorum?.spec.takeover, { snapshotFirst: null }), clusterOf(o)?.spec.takeover ?? {});
   return isCurrent ? quorum?.status : undefined;
 };
 

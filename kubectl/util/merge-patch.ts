@@ -1,15 +1,15 @@
-/** JSON merge patches (RFC 7396), in which a plan records each edit and its inverse. */
-import { equalJson } from '../../../api/equal-json.ts';
-import { isRecord } from '../../util/fields.ts';
-import type { Json } from './objects.ts';
+/** JSON merge patches (RFC 7396). */
+import { equalJson } from '../../api/equal-json.ts';
+import { isRecord, type Json } from './fields.ts';
 
 const asRecord = (value: unknown): Json => (isRecord(value) ? value : {});
 
-export const merged = (target: unknown, patch: Json): Json =>
+/** Applies a merge patch as the API server does. */
+export const applyMergePatch = (target: unknown, patch: Json): Json =>
   Object.fromEntries(
     Object.entries({ ...asRecord(target), ...patch })
       .filter(([, value]) => value !== null)
-      .map(([key, value]) => [key, isRecord(patch[key]) ? merged(asRecord(target)[key], patch[key]) : value]),
+      .map(([key, value]) => [key, isRecord(patch[key]) ? applyMergePatch(asRecord(target)[key], patch[key]) : value]),
   );
 
 export const isApplied = (target: unknown, patch: Json): boolean =>
