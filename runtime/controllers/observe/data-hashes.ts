@@ -20,7 +20,10 @@ const containerRunKey = ({ uid, container }: ObservedPod): string => `${uid}/${c
 const isCorruptionSuspected = (pods: readonly ObservedPod[]): boolean =>
   pods.some((pod) => reportsCorruption(pod) || classifyLastExit(pod)?.reason === 'DataDiffers');
 
-export const createDataHashProbe = (elapsed: () => number): AlarmProbe => {
+/** The intervals of the periodic comparison. Zero disables that kind of comparison. */
+export type HashCheckOptions = { readonly checkMs?: number; readonly scanMs?: number };
+
+export const createDataHashProbe = (elapsed: () => number, _options: HashCheckOptions = {}): AlarmProbe => {
   const cache = new Map<string, CachedHashes>();
   return async (cluster, pods, clientOf, signal) => {
     if (!isCorruptionSuspected(pods)) {
