@@ -1,5 +1,6 @@
 # On an EtcdCluster, the controller may only add and remove its own finalizer, which keeps the members of a deleted
-# cluster running until a final snapshot is stored. RBAC cannot restrict a patch to one field.
+# cluster running until a final snapshot is stored. RBAC cannot restrict a patch to one field. The status subresource
+# is not matched, because the controller may write the status and the API server discards all else that is sent there.
 #
 # The policy identifies the controller by its ServiceAccount name, in any namespace.
 apiVersion: admissionregistration.k8s.io/v1
@@ -13,7 +14,7 @@ spec:
       - apiGroups: [etcd-operator.cozystack.io]
         apiVersions: ['*']
         operations: [CREATE, UPDATE]
-        resources: [etcdclusters, etcdclusters/status, etcdclusters/scale]
+        resources: [etcdclusters, etcdclusters/scale]
   matchConditions:
     - name: by-the-runtime
       expression: request.userInfo.username.startsWith('system:serviceaccount:') && request.userInfo.username.endsWith(':etcd-operator-runtime')
@@ -26,7 +27,6 @@ spec:
     - expression: >-
         request.operation == 'UPDATE' && variables.others == variables.othersBefore &&
         dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({}) &&
-        dyn(object).?status.orValue({}) == dyn(oldObject).?status.orValue({}) &&
         dyn(object.metadata).?labels.orValue({}) == dyn(oldObject.metadata).?labels.orValue({}) &&
         dyn(object.metadata).?annotations.orValue({}) == dyn(oldObject.metadata).?annotations.orValue({}) &&
         dyn(object.metadata).?ownerReferences.orValue([]) == dyn(oldObject.metadata).?ownerReferences.orValue([])

@@ -56,3 +56,16 @@ test('the controller may not write anything else to an EtcdCluster, but other us
   const byUser = await patch(spec, 'jane');
   assert.equal(byUser.code, 200, byUser.body.message);
 });
+
+test('the controller may write the status, and changes nothing else through that subresource', async () => {
+  const change = {
+    metadata: { labels: { team: 'a' }, finalizers: [] },
+    spec: { replicas: 5 },
+    status: { leader: 'demo-1' },
+  };
+  const { code, body } = await server.request('PATCH', `${CLUSTERS}/demo/status`, change, RUNTIME);
+  assert.equal(code, 200, body.message);
+  assert.equal(body.status.leader, 'demo-1');
+  assert.notEqual(body.spec.replicas, 5);
+  assert.deepEqual([body.metadata.labels, body.metadata.finalizers], [undefined, [CROSSPLANE_FINALIZER]]);
+});
