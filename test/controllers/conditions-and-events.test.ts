@@ -104,16 +104,16 @@ describe('conditions, events and the disruption budget', () => {
   });
 
   test('the disruption budget allows evicting one member at a time, and is owned by the EtcdCluster', async () => {
-    for (const [spec, minAvailable, policy] of [
-      [{ replicas: 3 }, 2, 'AlwaysAllow'],
-      [{ replicas: 5 }, 3, 'AlwaysAllow'],
-      [{ replicas: 3, storage: { medium: 'Memory', size: '64Mi' } }, 2, 'IfHealthyBudget'],
+    for (const [spec, minAvailable] of [
+      [{ replicas: 3 }, 2],
+      [{ replicas: 5 }, 3],
+      [{ replicas: 3, storage: { medium: 'Memory', size: '64Mi' } }, 2],
     ] as const) {
       const harness = await bootstrapped(spec);
       const { budget } = harness;
       assert.equal(budget?.spec?.minAvailable, minAvailable);
       assert.equal(budget?.spec?.maxUnavailable, undefined);
-      assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, policy);
+      assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
       assert.deepEqual(budget?.spec?.selector?.matchLabels, voterSelector(CLUSTER));
       assert.equal(budget?.metadata.ownerReferences?.[0]?.uid, harness.etcdCluster?.metadata.uid);
       for (const { metadata } of harness.pods) {

@@ -594,7 +594,7 @@ export const parseObserved = (notation: string): Observed => {
             deleting: fields.has('deleting'),
             controllerUID: fields.get('owner') ?? CLUSTER_UID,
             minAvailable: Number(rest[0]),
-            alwaysEvictUnhealthy: shape.medium === '',
+            alwaysEvictUnhealthy: false,
             metadata: undefined,
           },
         };

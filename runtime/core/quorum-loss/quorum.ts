@@ -198,7 +198,8 @@ export const setBudget: Rule<Listed> = {
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
     // A single member gets no budget, because it would block every drain without protecting quorum.
     const minAvailable = voters > 1 ? majority(voters) : undefined;
-    const alwaysEvictUnhealthy = s.quorum.spec.medium === '';
+    // Without quorum no member is ready, so a drain could otherwise evict all of them.
+    const alwaysEvictUnhealthy = false;
     const extra = s.quorum.spec.additionalMetadata;
     const metadata = extra === undefined ? undefined : metadataRecord(extra);
     if (present?.deleting === true) return undefined;
