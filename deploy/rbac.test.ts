@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ClusterRole, PolicyRule, Role } from 'kubernetes-types/rbac/v1.js';
 import { parseAllDocuments } from 'yaml';
+import { MAX_SHARDS, shardLeaseName } from '../api/shards.ts';
 import { resources } from '../runtime/ports/kube.ts';
 import { root } from '../scripts/release/bundle.ts';
 
@@ -79,6 +80,14 @@ const sorted = (table: Readonly<Record<string, readonly string[]>>): Record<stri
 test('the controller has exactly the permissions that it uses, because it can write in every namespace', () => {
   assert.deepEqual(granted(findRules('ClusterRole')), sorted(needed));
   assert.deepEqual(granted(findRules('Role')), sorted(neededInOwnNamespace));
+});
+
+test('the controller may renew the Lease of every possible shard', () => {
+  const main = 'etcd-operator-runtime';
+  assert.deepEqual(
+    findRules('Role').flatMap(({ resourceNames = [] }) => resourceNames),
+    [main, ...Array.from({ length: MAX_SHARDS }, (_, index) => shardLeaseName(main, index))],
+  );
 });
 
 test("each rule names its resource's API group, without which it has no effect", () => {

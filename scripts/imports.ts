@@ -9,7 +9,17 @@ import { dirname, join, normalize } from 'node:path';
 /** The layers of each directory, from top to bottom. A layer is a subdirectory or a single file. */
 const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // Controllers and adapters execute the core's decisions, so they import it. The ports are interfaces that all of them import.
-  'runtime/': ['main.ts', 'agent', 'controllers', 'adapters', 'core', 'ports', 'crds'],
+  'runtime/': [
+    'main.ts',
+    'controller.ts',
+    'dependencies.ts',
+    'agent',
+    'controllers',
+    'adapters',
+    'core',
+    'ports',
+    'crds',
+  ],
   'runtime/core/': [
     'report',
     'successors.ts',

@@ -14,7 +14,9 @@ namespaces: []
 runtime:
   # Full image reference, for example with a digest. Defaults to this release's image in the registry above.
   image: ""
-  # Defaults to 2. One replica is the leader and the others are on standby.
+  # The number of replicas that divide the namespaces between them, up to 16. Defaults to 1.
+  shards: null
+  # One replica leads each shard and the others are on standby. Defaults to 2, or to 1.5 times the shards, rounded up.
   replicas: null
   resources: {}
   # Pod scheduling: nodeSelector, tolerations, affinity, priorityClassName.

@@ -122,12 +122,12 @@ spec:
     - name: etcd-operator-itself
       rules:
         - alert: EtcdOperatorAbsent
-          expr: (sum(etcd_operator_leads) or vector(0)) < 1
+          expr: (sum(etcd_operator_leads) or vector(0)) < (max(etcd_operator_shards) or vector(1))
           for: 3m
           labels:
             severity: critical
           annotations:
-            summary: The etcd operator is not running, so failed members are not being repaired
+            summary: The etcd operator or one of its shards is not running, so failed members are not being repaired
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorabsent
         - alert: EtcdOperatorFailing
           expr: sum(rate(etcd_operator_passes_total{outcome="failed"}[10m])) > 0

@@ -139,7 +139,25 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [etcd-operator-runtime]
+    # The main Lease, and one for each possible shard.
+    resourceNames:
+      - etcd-operator-runtime
+      - etcd-operator-runtime-0
+      - etcd-operator-runtime-1
+      - etcd-operator-runtime-2
+      - etcd-operator-runtime-3
+      - etcd-operator-runtime-4
+      - etcd-operator-runtime-5
+      - etcd-operator-runtime-6
+      - etcd-operator-runtime-7
+      - etcd-operator-runtime-8
+      - etcd-operator-runtime-9
+      - etcd-operator-runtime-10
+      - etcd-operator-runtime-11
+      - etcd-operator-runtime-12
+      - etcd-operator-runtime-13
+      - etcd-operator-runtime-14
+      - etcd-operator-runtime-15
     verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -2,6 +2,7 @@
  * Reads clusters from the API server with a few concurrent requests. A missing permission hides only the part that
  * needs it.
  */
+
 import type { Event, Pod } from 'kubernetes-types/core/v1.js';
 import { findContinuousSchedule } from '../../api/archive.ts';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
@@ -14,12 +15,13 @@ import {
   resources,
   type Stored,
 } from '../../runtime/ports/kube.ts';
-import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
+import { SYSTEM_NAMESPACE } from '../advice/actions.ts';
 import { type AdoptedMember, adoptedMembers } from '../cluster/adopted.ts';
 import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
 import { CommandError } from './command-error.ts';
+import { readLastRenewal } from './read-lease.ts';
 
 /** Limits the event requests for unhealthy Pods, so as not to add load to a struggling API server. */
 const MAX_POD_EVENT_QUERIES = 3;
@@ -204,7 +206,6 @@ export const readCauses = async (
     async (one): Promise<Event[]> =>
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
   );
-  const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
   const [events, runtimeSeenAt] = await Promise.all([
     tryRead(
       'recent events',
@@ -214,7 +215,7 @@ export const readCauses = async (
     tryRead(
       'whether the operator is running',
       `get leases ${inNamespace(SYSTEM_NAMESPACE)}`,
-      kube.get(lease, options).then((found) => found?.spec?.renewTime),
+      readLastRenewal({ kube, ...options }, namespace),
     ),
   ]);
   return { events, runtimeSeenAt };

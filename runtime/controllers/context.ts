@@ -192,6 +192,8 @@ export type AlarmProbe = (
 
 export type ControllerContext = {
   readonly kube: Kube;
+  /** Whether this process still holds its Lease. Unset if it needs none. */
+  readonly leads?: () => boolean;
   readonly caches: Caches;
   readonly etcd: EtcdClients;
   readonly probe: EtcdHealthProbe;

@@ -207,6 +207,8 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   const { ctx, decision, history, signal, fields } = planned;
   const { log } = ctx;
   const { step } = decision;
+  // etcd's membership calls have no precondition that would reject the stale plan of a process that was frozen.
+  if (ctx.leads?.() === false) throw new Error(`${step.do} was not executed, because the Lease has expired`);
   trackStep(planned);
   const outcome = await tryStep(planned);
   if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_READ_REQUEUE_MS };

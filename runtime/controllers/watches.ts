@@ -55,10 +55,21 @@ const trimNamespace = (namespace: Stored<Namespace>): void => {
   delete namespace.status;
 };
 
+/**
+ * Every shard caches all objects of these kinds, because each reports metrics for the whole fleet, and because an
+ * EtcdUser can be in another shard's namespace.
+ */
+const FLEET_WIDE: readonly Resource[] = [resources.etcdclusters, kinds.quorums, scheduleKind, userKind];
+
+const isSharded = (resource: Resource, labelSelector: string | undefined): boolean =>
+  resource.namespaced && !FLEET_WIDE.includes(resource) && labelSelector !== SELECTORS.retained;
+
 /** Starts an informer cache for each kind, across all namespaces unless one is given. */
 export const startWatches = (options: {
   readonly kube: Kube;
   readonly namespace: string | undefined;
+  /** Whether a namespace belongs to this process's shard. Defaults to all. */
+  readonly inShard?: (namespace: string) => boolean;
   readonly onIncident: (incident: WatchIncident) => void;
 }) => {
   const watch = <T extends KubeObject>(
@@ -71,6 +82,7 @@ export const startWatches = (options: {
       kube: options.kube,
       resource,
       namespace: resource.namespaced ? options.namespace : undefined,
+      inNamespace: isSharded(resource, labelSelector) ? options.inShard : undefined,
       trim,
       labelSelector,
       index,

@@ -137,6 +137,8 @@ export type ListOptions<T extends KubeObject = KubeObject> = CallOptions & {
   resourceVersion?: string | undefined;
   /** Strips fields from each object as soon as its page has arrived, so that only one page is held in full. */
   trim?: ((object: Stored<T>) => void) | undefined;
+  /** Replaces or, with undefined, omits each object after `trim`, so that the result needs less memory. */
+  retain?: ((object: Stored<T>) => Stored<T> | undefined) | undefined;
   /** The page size, which defaults to 500. All pages are always fetched, each with its own deadline. */
   limit?: number | undefined;
 };

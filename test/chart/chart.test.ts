@@ -173,6 +173,19 @@ describe('a value', async () => {
       },
     ],
     [
+      ['runtime.shards=3'],
+      {
+        'Deployment/etcd-operator-runtime.spec.replicas': 5,
+        [`${runtime}.containers.0.args`]: ['--shards=3'],
+        [`${runtime}.topologySpreadConstraints.1`]: {
+          maxSkew: 1,
+          topologyKey: 'topology.kubernetes.io/zone',
+          whenUnsatisfiable: 'ScheduleAnyway',
+          labelSelector: { matchLabels: { 'app.kubernetes.io/name': 'etcd-operator-runtime' } },
+        },
+      },
+    ],
+    [
       ['runtime.args={--workers=4}', 'nodeIdentity=true', 'tracing.endpoint=http://otel:4318'],
       {
         [`${runtime}.containers.0.args`]: ['--workers=4', '--node-identity'],
@@ -255,6 +268,8 @@ describe('a value', async () => {
     ['baseline=Warn', /baseline.*must be one of 'Audit', 'Enforce', 'None'/s],
     ['registry=https://ghcr.io/me', /registry.*does not match pattern/s],
     ['etcdRepository=quay.io/coreos/etcd:v3.6.16', /etcdRepository.*does not match pattern/s],
+    ['runtime.shards=17', /shards.*maximum/s],
+    ['runtime.shards=3,runtime.replicas=2', /each of the 3 shards needs a replica/],
     ['runtime.replicas=0', /replicas.*minimum/s],
     ['runtime.pod.containers[0].name=x', /additional properties 'containers' not allowed/],
   ] as const) {

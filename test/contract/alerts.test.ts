@@ -240,9 +240,24 @@ const cases: readonly Case[] = [
     alert: 'EtcdOperatorAbsent',
     problem: { 'etcd_operator_leads{pod="a"}': '1x9 stale', 'etcd_operator_leads{pod="b"}': '0x30' },
     firesAfter: 3,
-    summary: 'The etcd operator is not running, so failed members are not being repaired',
+    summary: 'The etcd operator or one of its shards is not running, so failed members are not being repaired',
     // Leadership moves from one Pod to the other.
     harmless: { 'etcd_operator_leads{pod="a"}': '1x9 0x20', 'etcd_operator_leads{pod="b"}': '0x11 1x20' },
+  },
+  {
+    alert: 'EtcdOperatorAbsent',
+    problem: {
+      etcd_operator_shards: '2x30',
+      'etcd_operator_leads{pod="a"}': '1x9 stale',
+      'etcd_operator_leads{pod="b"}': '1x30',
+    },
+    firesAfter: 3,
+    summary: 'The etcd operator or one of its shards is not running, so failed members are not being repaired',
+    harmless: {
+      etcd_operator_shards: '2x30',
+      'etcd_operator_leads{pod="a"}': '1x30',
+      'etcd_operator_leads{pod="b"}': '1x30',
+    },
   },
   {
     alert: 'EtcdOperatorFailing',

@@ -34,6 +34,16 @@
 {{- $pod := $object.spec.template.spec }}
 {{- $container := first $pod.containers }}
 {{- $args := $values.runtime.args }}
+{{- $shards := int ($values.runtime.shards | default 1) }}
+{{- if gt $shards 1 }}
+{{- $args = append $args (printf "--shards=%d" $shards) }}
+{{- /* By default, enough replicas remain when one of three zones is lost. */}}
+{{- $replicas := int ($values.runtime.replicas | default (div (add1 (mul $shards 3)) 2)) }}
+{{- if lt $replicas $shards }}{{ fail (printf "runtime.replicas is %d, but each of the %d shards needs a replica" $replicas $shards) }}{{ end }}
+{{- $_ := set $object.spec "replicas" $replicas }}
+{{- $byZone := set (deepCopy (first $pod.topologySpreadConstraints)) "topologyKey" "topology.kubernetes.io/zone" }}
+{{- $_ := set $pod "topologySpreadConstraints" (append $pod.topologySpreadConstraints $byZone) }}
+{{- end }}
 {{- with $values.etcdRepository }}{{ $args = append $args (printf "--etcd-repository=%s" .) }}{{ end }}
 {{- with $values.namespaces }}{{ $args = append $args (printf "--clusters=@(%s)/*" (join "|" .)) }}{{ end }}
 {{- if $values.nodeIdentity }}{{ $args = append $args "--node-identity" }}{{ end }}

@@ -1,4 +1,5 @@
 /** Reads the inputs of `check`: the Kubernetes cluster, Crossplane and the operator's installed components. */
+
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import { API_VERSION, GROUP, VERSION } from '../../../api/names.ts';
 import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
@@ -6,6 +7,7 @@ import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import type { Connection } from '../../cli/command.ts';
 import { type Reader, tryRead } from '../../cli/read.ts';
 import { type Composition, compositions, operatorSteps } from '../../cli/read-installed.ts';
+import { readLastRenewal } from '../../cli/read-lease.ts';
 import type { Condition } from '../../cluster/health.ts';
 import { ifKnown, known, type Read } from '../../cluster/observed.ts';
 import type {
@@ -199,7 +201,7 @@ export const readOperator = async (
     one({ resource: deployments, ...inSystem }, (object) =>
       object === undefined ? undefined : observedDeployment(object),
     ),
-    one({ resource: resources.leases, ...inSystem }, (lease) => lease?.spec?.renewTime),
+    tryRead('', `get leases in namespace ${SYSTEM_NAMESPACE}`, readLastRenewal(reader)),
     one({ resource: admissionPolicies, name: 'etcd-operator-guard' }, accountsIn),
     readPermissions(connection, prerequisites),
     all(resources.etcdpolicies, ({ length }) => length),

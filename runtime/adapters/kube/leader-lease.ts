@@ -26,6 +26,11 @@ export type LeaderLeaseOptions = {
    * certainly exited, so the new one can take over its lease immediately.
    */
   identity: string;
+  /**
+   * Lets all processes with this identity hold the lease together. None of them knows whether it is the last, so the
+   * lease is never released and has to expire.
+   */
+  shared?: boolean;
   durationMs?: number;
   renewDeadlineMs?: number;
   retryMs?: number;
@@ -149,6 +154,14 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
         return;
       }
     }
+    if (holder === identity && options.shared === true) {
+      // A resource version as the precondition would conflict with the renewals of the other holders.
+      const operations = [
+        { op: 'test', path: '/spec/holderIdentity', value: identity },
+        { op: 'add', path: '/spec/renewTime', value: microTime(clock.now()) },
+      ] as const;
+      return recordRenewal(sentAt, await kube.jsonPatch(ref, operations, call));
+    }
     const { resourceVersion, uid } = current.metadata;
     const patch = { metadata: { resourceVersion, uid }, spec: buildSpec(current) };
     recordRenewal(sentAt, await kube.mergePatch(ref, patch, call));
@@ -184,7 +197,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       stopping.abort();
       // Wait for any in-flight renewal, which could otherwise reach the API server after the release and undo it.
       await running;
-      if (observed?.spec?.holderIdentity !== identity) return;
+      if (observed?.spec?.holderIdentity !== identity || options.shared === true) return;
       const { resourceVersion, uid } = observed.metadata;
       const spec = { holderIdentity: '', leaseDurationSeconds: 1, renewTime: microTime(clock.now()) };
       try {

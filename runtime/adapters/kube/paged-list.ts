@@ -59,6 +59,7 @@ export const list = async <T extends KubeObject>(
   of: Resource<T>,
   options: ListOptions<T> = {},
 ): Promise<{ items: Stored<T>[]; resourceVersion: string }> => {
+  const { retain = (item) => item } = options;
   let restarted = false;
   let pages: Stored<T>[][] = [];
   let next: string | undefined;
@@ -66,7 +67,7 @@ export const list = async <T extends KubeObject>(
     try {
       const page = await readPage(config, of, options, next);
       for (const item of page.items) options.trim?.(item);
-      pages.push(page.items);
+      pages.push(page.items.flatMap((item) => retain(item) ?? []));
       next = page.next;
       if (next === undefined) return { items: pages.flat(), resourceVersion: page.resourceVersion };
     } catch (error) {

@@ -108,6 +108,18 @@ describe('the watch cache', () => {
     );
   });
 
+  test("keeps no object of another shard's namespace, whether listed, watched or written", async () => {
+    const { fake, put, start } = await begin({ inNamespace: (namespace) => namespace === 'default' });
+    fake.state.namespace('other');
+    const putOther = (name: string) => fake.state.put(configmaps, { metadata: { namespace: 'other', name } });
+    putOther('listed');
+    const { cache, changes, until } = await start();
+    cache.observe(putOther('watched'));
+    put('own', '1');
+    await until(() => changes.length > 0);
+    assert.deepEqual(changes, ['+own1']);
+  });
+
   test('contains only objects that match its label selector', async () => {
     const { put, start } = await begin({ labelSelector: 'cluster' });
     put('mine', '1', { cluster: 'x' });

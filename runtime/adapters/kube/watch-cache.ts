@@ -8,6 +8,7 @@ import { systemClock } from '../system-clock.ts';
 import { labelSelector } from './label-selector.ts';
 import { type ChangeListener, createObjectStore, resourceVersionOf } from './object-store.ts';
 import {
+  isSelected,
   listAndWatch,
   relist,
   trimObject,
@@ -94,6 +95,7 @@ export const startWatchCache = <T extends KubeObject>(options: WatchCacheOptions
     onChange: store.onChange,
     observe: (object) => {
       if (namespace !== undefined && object.metadata.namespace !== namespace) return;
+      if (!isSelected(options, object)) return;
       // Trim a copy, because the caller still uses the object.
       const own = trimObject(
         options,

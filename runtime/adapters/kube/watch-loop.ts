@@ -23,6 +23,8 @@ export type Watched<T extends KubeObject> = {
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
+  /** Keeps only the objects in these namespaces. The API server has no such selector, so it still sends the others. */
+  inNamespace?: ((namespace: string) => boolean) | undefined;
   /** See {@link WatchOptions}. */
   sharesConnection?: boolean | undefined;
   /** Strips the fields that the controller does not read, because every object of every cluster is held in memory. */
@@ -96,6 +98,17 @@ export const trimObject = <T extends KubeObject>({ trim }: Watched<T>, object: S
   return object;
 };
 
+export const isSelected = <T extends KubeObject>({ inNamespace }: Watched<T>, { metadata }: Stored<T>): boolean =>
+  inNamespace?.(metadata.namespace ?? '') ?? true;
+
+/** Prefers the cached copy of an unchanged object, so that a relist does not double the memory in use. */
+const retainListed = <T extends KubeObject>({ options, store }: Watch<T>, item: Stored<T>): Stored<T> | undefined => {
+  if (!isSelected(options, item)) return undefined;
+  const { namespace = '', name, uid, resourceVersion } = item.metadata;
+  const cached = store.get(namespace, name);
+  return cached?.metadata.uid === uid && cached.metadata.resourceVersion === resourceVersion ? cached : item;
+};
+
 const listAll = async <T extends KubeObject>(
   watch: Watch<T>,
   resourceVersion?: string,
@@ -108,6 +121,7 @@ const listAll = async <T extends KubeObject>(
     fieldSelector: options.fieldSelector,
     resourceVersion,
     trim: (item) => trimObject(options, item),
+    retain: (item) => retainListed(watch, item),
     // Per page, because a busy server can be slow to return a page of Pods.
     deadlineMs: 30_000,
     signal: watch.stopping,
@@ -145,7 +159,7 @@ const handleEvent = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>
     // compared.
     changes?.delete(uid);
     watch.store.drop(object, version);
-  } else {
+  } else if (isSelected(watch.options, object)) {
     const expected = changes?.get(uid);
     if (expected !== undefined && version >= expected) changes?.delete(uid);
     watch.store.put(trimObject(watch.options, object));

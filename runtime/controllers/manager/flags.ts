@@ -1,7 +1,9 @@
 /** The controller's command-line flags. */
+
 import { Command, InvalidArgumentError } from 'commander';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { proxyUrlProblem } from '../../../api/proxy-url.ts';
+import { MAX_SHARDS } from '../../../api/shards.ts';
 import { DEFAULT_INSTALLATION } from '../../core/store/installation.ts';
 import { DEFAULT_NO_PROXY, type StoreProxy } from '../../core/store/proxy.ts';
 
@@ -10,11 +12,14 @@ export type Flags = {
   readonly clusters: string;
   readonly leaseNamespace?: string;
   readonly leaseName: string;
+  readonly shards: number;
   readonly healthAddress: string;
   readonly metricsAddress: string;
   readonly workers: number;
   readonly nodePatience: number;
   readonly memoryNodePatience: number;
+  readonly hashCheckInterval: number;
+  readonly hashScanInterval: number;
   readonly agentImage?: string;
   readonly etcdRepository: string;
   readonly nodeIdentity: boolean;
@@ -45,6 +50,17 @@ const parsePositiveInteger = (text: string): number => {
   return value;
 };
 
+const parseShards = (text: string): number => {
+  const value = parsePositiveInteger(text);
+  if (value > MAX_SHARDS) throw new InvalidArgumentError(`must be at most ${MAX_SHARDS}`);
+  return value;
+};
+
+const parseSecondsOrOff = (text: string): number => {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('must be a whole number of seconds, or 0 to turn it off');
+  return Number(text);
+};
+
 /** Exits the process on an invalid flag or after printing the help. */
 export const readFlags = (argv: readonly string[] = process.argv): Flags =>
   new Command('etcd-operator-runtime')
@@ -57,6 +73,12 @@ export const readFlags = (argv: readonly string[] = process.argv): Flags =>
     )
     .option('--lease-namespace <name>', "namespace of the leader election Lease (defaults to the Pod's namespace)")
     .option('--lease-name <name>', 'name of the leader election Lease', 'etcd-operator-runtime')
+    .option(
+      '--shards <number>',
+      'number of replicas that divide the namespaces between them; run more replicas than that',
+      parseShards,
+      1,
+    )
     .option('--agent-image <image>', "image for seed and snapshot Pods (defaults to this Pod's image)")
     .option(
       '--etcd-repository <repository>',
@@ -98,6 +120,18 @@ export const readFlags = (argv: readonly string[] = process.argv): Flags =>
       'like --node-patience, for in-memory members and for volumes that are being seeded',
       parsePositiveInteger,
       60,
+    )
+    .option(
+      '--hash-check-interval <seconds>',
+      "how often to compare the members' data hashes; 0 turns it off",
+      parseSecondsOrOff,
+      300,
+    )
+    .option(
+      '--hash-scan-interval <seconds>',
+      'how often members may scan their database for that comparison; 0 turns it off',
+      parseSecondsOrOff,
+      86_400,
     )
     .option('--log-level <level>', 'log level: debug, info, warn or error', 'info')
     .action((_, command: Command) => checkStoreProxy(command))

@@ -175,7 +175,12 @@ export const createMetrics = () => {
     }),
     leads: new Gauge({
       name: 'etcd_operator_leads',
-      help: 'Whether this process holds the leader election Lease (1) or not (0).',
+      help: 'Whether this process holds the leader election Lease, or that of a shard (1), or not (0).',
+      registers,
+    }),
+    shards: new Gauge({
+      name: 'etcd_operator_shards',
+      help: 'Number of shards, and so of replicas that should be leading.',
       registers,
     }),
     queue: new Gauge({
