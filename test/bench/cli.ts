@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command.
+ * a missed budget is reported but does not fail the command. `fleet` takes about an hour and runs only if it is named.
  */
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';
@@ -9,8 +9,10 @@ import { installOperator } from '../cluster/install.ts';
 import { benchArchiver, benchFold } from './archive.ts';
 import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
+import { benchFleet } from './fleet/fleet.ts';
 import { benchFunction, type Measurement } from './function.ts';
 import { benchPolicy } from './policy.ts';
+import { printMeasurement } from './print.ts';
 import { benchRenewal } from './renewal.ts';
 import { benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
@@ -38,9 +40,8 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   breaker: onCluster(benchBreaker),
   settled: onCluster(benchSettled),
   users: onCluster(benchUsers),
+  fleet: benchFleet,
 };
-
-const formatValue = (value: number): string => (Number.isInteger(value) ? String(value) : value.toFixed(2));
 
 const requested = process.argv.slice(2);
 const unknown = requested.filter((name) => !(name in benches));
@@ -49,17 +50,9 @@ if (unknown.length > 0) {
   process.exitCode = 1;
 } else {
   for (const [name, bench] of Object.entries(benches)) {
-    if (requested.length > 0 && !requested.includes(name)) continue;
+    if (requested.length > 0 ? !requested.includes(name) : name === 'fleet') continue;
     console.log(`\n== ${name} (load average at start: ${(loadavg()[0] ?? 0).toFixed(1)})`);
-    for (const { what, value, unit, budget, atLeast } of await bench()) {
-      const verdict =
-        budget !== undefined
-          ? `  budget ${budget} ${unit}  ${value <= budget ? 'met' : 'MISSED'}`
-          : atLeast !== undefined
-            ? `  budget at least ${atLeast} ${unit}  ${value >= atLeast ? 'met' : 'MISSED'}`
-            : '';
-      console.log(`${what.padEnd(58)}${`${formatValue(value)} ${unit}`.padStart(12)}${verdict}`);
-    }
+    for (const measurement of await bench()) printMeasurement(measurement);
   }
   // Open watches and connections would keep the process running.
   process.exit(0);

@@ -11,7 +11,8 @@ import type { Measurement } from './function.ts';
 
 const CLUSTERS = Number(process.env.ETCD_OPERATOR_BENCH_CLAIMS ?? 100);
 const BATCH_SIZE = 10;
-const CLUSTER_RECONCILES = /^controller_runtime_reconcile_total\{controller="composite\/etcdclusters\..*\} (\S+)$/gm;
+export const CLUSTER_RECONCILES =
+  /^controller_runtime_reconcile_total\{controller="composite\/etcdclusters\..*\} (\S+)$/gm;
 
 const components = [
   { what: 'the function', pods: new RegExp(`^${functionName}-`), budget: 0.5 },

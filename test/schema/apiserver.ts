@@ -46,6 +46,8 @@ export interface ApiServer extends AsyncDisposable {
   binary(name: string): string;
   /** Path of a kubeconfig, for processes that a test starts itself. */
   kubeconfig: string;
+  /** Client URL of the server's etcd. */
+  etcdURL: string;
   /** Runs the kubectl of the same version against the server and returns its standard output. */
   kubectl(...args: string[]): Promise<string>;
   /**
@@ -91,9 +93,12 @@ export const startApiServer = async (version?: string): Promise<ApiServer> =>
 /**
  * Starts both processes and waits until the API server is ready. If a process exits, the error includes the tail of its
  * log.
+ *
+ * @param flags additional flags for kube-apiserver
  */
-const startDedicatedServer = async (
+export const startDedicatedServer = async (
   version: string = requestedKubernetes() ?? versions.kubernetes,
+  flags: readonly string[] = ['--authorization-mode=AlwaysAllow'],
 ): Promise<ApiServer> => {
   const etcdBinary = await ensureEtcd(versions.etcd);
   const build = kubernetesBuild(version);
@@ -152,7 +157,7 @@ const startDedicatedServer = async (
         '--bind-address=127.0.0.1',
         `--secure-port=${secure}`,
         `--cert-dir=${certificates}`,
-        '--authorization-mode=AlwaysAllow',
+        ...flags,
         `--token-auth-file=${tokens}`,
         '--disable-admission-plugins=ServiceAccount',
         '--service-cluster-ip-range=10.96.0.0/16',
@@ -275,6 +280,7 @@ const startDedicatedServer = async (
 
     return {
       kubeconfig,
+      etcdURL: `http://127.0.0.1:${client}`,
       binary: (name) => binaryPath(build, name),
       request: (method, path, body, as) => send(method, path, body, undefined, as),
       apply: (path, manager, object) =>

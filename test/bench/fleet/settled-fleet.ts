@@ -1,0 +1,131 @@
+/** Measures healthy clusters: their steady state, a restart of the runtime and the loss of a zone. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { SETTLED_SECONDS } from '../../../functions/composing/cluster-state.ts';
+import { type Fleet, startRuntime } from './context.ts';
+import { FLEET_PORTS, fetchLocal } from './layout.ts';
+import { isWhole, MEMBERS, populate } from './populate.ts';
+import {
+  countCompositions,
+  countRequests,
+  loadBaseline,
+  measureUsage,
+  print,
+  printCounts,
+  printUsage,
+  sampleProcess,
+  saveBaseline,
+  snapshotHeap,
+  sum,
+  type Usage,
+  withProfiles,
+} from './usage.ts';
+import { secondsFrom } from './wait.ts';
+
+const RUNTIME_GOAL: Usage['runtime'] = { cpuPercent: 15, memoryMiB: 400 };
+const RESTART_GOAL_SECONDS = 60;
+/** The longest time for which writes are counted after a restart, and for which a reported outage is measured. */
+const AFTERMATH_SECONDS = 60;
+
+const waitAftermath = ({ settings }: Fleet): Promise<void> =>
+  pause(Math.min(AFTERMATH_SECONDS, settings.windowSeconds) * 1_000);
+
+const command = (path: string): Promise<string> => fetchLocal(FLEET_PORTS.simulator, path, 'POST');
+
+const waitUntilChecked = (fleet: Fleet, size: number): Promise<void> =>
+  fleet.waitFor('checked clusters', size, async () => Number(await fetchLocal(FLEET_PORTS.simulator, '/checked')));
+
+const startWarmRuntime = async (fleet: Fleet, size: number): Promise<void> => {
+  await fleet.stop('runtime');
+  await command('/forget-checks');
+  await startRuntime(fleet);
+  await waitUntilChecked(fleet, size);
+};
+
+/** Crossplane recomposes a cluster every minute for a while after its last change, and then hourly. */
+const waitUntilCalm = async ({ settings, check }: Fleet, size: number): Promise<void> => {
+  const stepSeconds = 5;
+  const steps = Math.ceil((SETTLED_SECONDS * 1.1) / stepSeconds);
+  const counts: number[] = [];
+  for (let waited = 0; waited < settings.calmSeconds; waited += stepSeconds) {
+    await check();
+    const count = await countCompositions();
+    const earlier = counts.at(-steps);
+    if (earlier !== undefined && count - earlier <= size / 20) return;
+    counts.push(count);
+    await pause(stepSeconds * 1_000);
+  }
+  console.log(`  Crossplane was not seen to be calm within ${settings.calmSeconds} s`);
+};
+
+const measureSteadyState = async (fleet: Fleet, size: number): Promise<void> => {
+  await startWarmRuntime(fleet, size);
+  await waitUntilCalm(fleet, size);
+  const usage = await measureUsage(fleet, `steady-${size}`);
+  printUsage(`${size} settled`, usage, RUNTIME_GOAL);
+  const base = await loadBaseline<Usage['runtime'] & { size: number }>(fleet);
+  if (base === undefined || base.size === size) await saveBaseline(fleet, { size, ...usage.runtime });
+  else {
+    const title = `${size} against ${base.size} settled: runtime`;
+    print(`${title} CPU`, usage.runtime.cpuPercent / base.cpuPercent, 'times', size / base.size);
+    print(`${title} memory`, usage.runtime.memoryMiB / base.memoryMiB, 'times', size / base.size);
+  }
+  await snapshotHeap(fleet, `steady-${size}`);
+};
+
+const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
+  const title = `${size} after a restart`;
+  await fleet.stop('runtime');
+  await command('/forget-checks');
+  const start = performance.now();
+  await startRuntime(fleet);
+  print(`${title}: runtime ready`, secondsFrom(start), 's');
+  await withProfiles(fleet, `restart-${size}`, async () => {
+    await waitUntilChecked(fleet, size);
+    print(`${title}: every cluster checked`, secondsFrom(start), 's', RESTART_GOAL_SECONDS);
+    print(`${title}: runtime, CPU time until then`, (await sampleProcess(fleet, 'runtime')).cpuSeconds, 's');
+  });
+  await waitAftermath(fleet);
+  const writes = Object.entries(await countRequests()).filter(
+    ([key]) => !/^(get|list|watch) | (leases|etcdpolicies)/.test(key),
+  );
+  print(`${title}: writes to settled clusters`, sum(writes.map(([, count]) => count)), '', 0);
+  printCounts('writes', Object.fromEntries(writes));
+  const { peakMiB } = await sampleProcess(fleet, 'runtime');
+  print(`${title}: runtime, peak memory`, Math.round(peakMiB), 'MiB');
+};
+
+const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
+  const timeChange = async (path: string, title: string, state: string, matches: typeof isWhole): Promise<void> => {
+    const start = performance.now();
+    await command(path);
+    for (const cache of [fleet.quorums, fleet.clusters]) {
+      const what = `all ${cache.resource.kind}s ${state}`;
+      await fleet.waitFor(what, size, () => cache.list().filter(matches).length);
+      print(`${title}: ${what}`, secondsFrom(start), 's');
+    }
+  };
+  await startWarmRuntime(fleet, size);
+  const lost = `${size} lose a zone`;
+  const usage = await measureUsage(fleet, `zone-${size}`, async () => {
+    await timeChange('/lose-zone', lost, 'report it', (object) => object?.status?.readyMembers === MEMBERS - 1);
+    await waitAftermath(fleet);
+  });
+  printUsage(lost, usage);
+  await timeChange('/restore-zone', `${size} regain the zone`, 'whole', isWhole);
+};
+
+export const measureSettledFleet = async (fleet: Fleet): Promise<void> => {
+  const { sizes, parts } = fleet.settings;
+  // An interrupted run may have left a kept fleet without the zone.
+  await command('/restore-zone');
+  for (const size of sizes) {
+    if (fleet.clusters.list().length > size) {
+      console.log(`  skipping ${size} clusters, because the kept fleet is larger; ratios use the earlier figures`);
+      continue;
+    }
+    await populate(fleet, 'fleet', size);
+    if (parts.includes('steady')) await measureSteadyState(fleet, size);
+    if (parts.includes('restart')) await measureRestart(fleet, size);
+    if (parts.includes('zone')) await measureZoneLoss(fleet, size);
+  }
+};
