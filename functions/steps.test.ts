@@ -208,7 +208,25 @@ describe('every step', () => {
       const responsive = { type: 'Responsive', status: 'True', lastTransitionTime: '2030-01-01T00:02:00Z' };
       assert.equal(after(6, { ...old, status: { conditions: [responsive] } }), 60, 'the breaker closed a moment ago');
       assert.equal(after(8, { ...old, status: { conditions: [responsive] } }), 3600);
-      assert.equal(after(6, { ...old, spec: { replicas: 5 } }), 5);
+    });
+
+    test(`${step} polls a stuck cluster less and less often, unless the circuit breaker is open`, () => {
+      const lastTransitionTime = '2030-01-01T00:00:00Z';
+      const conditions = Object.entries({ ...SETTLED, Ready: 'False' }).map(([type, status]) => ({
+        type,
+        status,
+        lastTransitionTime,
+      }));
+      const stuck = {
+        ...settled,
+        observed: { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) },
+      };
+      const after = (seconds: number, environment: Environment = stuck): number | undefined =>
+        compose({ ...request(step, environment), calledAt: Date.parse(lastTransitionTime) + seconds * 1_000 })
+          .ttlSeconds;
+      assert.deepEqual([after(29), after(30), after(200), after(9_000)], [5, 60, 400, 600]);
+      const open = { type: 'Responsive', status: 'False', lastTransitionTime };
+      assert.equal(after(200, { ...stuck, status: { conditions: [open] } }), 5);
     });
   }
 

@@ -65,11 +65,15 @@ export const IDLE_SECONDS = 3600;
 /** Crossplane's circuit breaker drops events for this long after it has opened. */
 export const BREAKER_OPEN_MS = 5 * 60_000;
 
+/** A cluster that is not settled counts as stuck once no condition has changed for this long. */
+const STUCK_SECONDS = 30;
+const MAX_STUCK_POLL_SECONDS = 600;
+
 /**
- * Seconds until Crossplane calls the function again. A watch event usually triggers an earlier call, but the circuit
- * breaker drops events once a composite resource has had too many, which leaves only this polling. The interval
- * therefore stays short until no condition has changed for as long as the breaker can be open. After that, polling only
- * costs CPU: 6% of a core for 100 clusters at one call per minute.
+ * Seconds until Crossplane calls the function again. Watch events trigger the calls that matter, so polling only covers
+ * for lost events. The circuit breaker drops them after a burst of changes, but it lets the event that opens it pass,
+ * so the function learns of that. Polling therefore slows down once nothing changes, because it would otherwise take a
+ * whole core for a hundred stuck clusters.
  * @param reporting the composed objects whose conditions indicate changes
  */
 export const secondsToNextCall = (
@@ -78,11 +82,13 @@ export const secondsToNextCall = (
   reporting: readonly (object | undefined)[],
 ): number => {
   const composite = request.observed?.composite?.resource;
-  if (!isSettled || findCondition(composite, 'Responsive')?.status === 'False') return UNSETTLED_SECONDS;
-  const { calledAt } = request;
-  if (calledAt === undefined) return SETTLED_SECONDS;
+  if (findCondition(composite, 'Responsive')?.status === 'False') return UNSETTLED_SECONDS;
   const changes = [composite, ...reporting].flatMap(transitionTimes);
-  return changes.every((at) => calledAt - at > BREAKER_OPEN_MS) ? IDLE_SECONDS : SETTLED_SECONDS;
+  // NaN if a time is unknown, which selects the short interval.
+  const quietMs = changes.length === 0 ? Number.NaN : (request.calledAt ?? Number.NaN) - Math.max(...changes);
+  if (isSettled) return quietMs > BREAKER_OPEN_MS ? IDLE_SECONDS : SETTLED_SECONDS;
+  const quietSeconds = Math.floor(quietMs / 1_000);
+  return quietSeconds >= STUCK_SECONDS ? Math.min(2 * quietSeconds, MAX_STUCK_POLL_SECONDS) : UNSETTLED_SECONDS;
 };
 
 /** The response TTL for this cluster; see {@link secondsToNextCall}. */
