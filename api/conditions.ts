@@ -26,7 +26,8 @@ const BACKUP_HEALTHY = 'There is a good snapshot that is recent enough, and the 
 export const CONDITIONS = {
   EtcdCluster: {
     Ready: READY,
-    Synced: 'Crossplane ran the functions and applied their output. Written by Crossplane.',
+    Synced:
+      'Crossplane ran the functions and applied their output. Written by Crossplane, and set to Unknown by the operator if Crossplane leaves the status out of date.',
     ...PROJECTED,
     Accepted: 'The spec is applied as written. False if, for example, etcd cannot move to the requested version.',
     CertificatesValid: CERTIFICATES_VALID,

@@ -175,6 +175,8 @@ export const ANNOTATIONS = {
   skipLastSnapshot: `${GROUP}/skip-last-snapshot`,
   /** Set by the user on a cluster's cert-manager Secret to keep it when the cluster is deleted. */
   keep: `${GROUP}/keep`,
+  /** On an EtcdQuorum: the EtcdPolicies whose changes the cluster may receive now. */
+  policyWaves: `${GROUP}/policy-waves`,
   /** On a retained volume: what its member needs to resume, as JSON. */
   retainedMember: `${GROUP}/retained-member`,
   /** On a volume: the minimum revision (decimal) at which its member may start. */

@@ -412,6 +412,8 @@ export const REASONS = {
   SpecChanged: 'The spec has changed. Wait for the controller to process it.',
   RecordLost:
     'The cluster exists, but the status of its EtcdQuorum is missing. The controller rebuilds it; if this persists, check the etcd-operator-runtime Deployment.',
+  CrossplaneUnresponsive:
+    'Crossplane is down or overloaded, so the operator reports the health of the cluster itself. Spec changes wait. Check the Crossplane Pods.',
   NotReported:
     'The controller has not reported this condition. Check the etcd-operator-runtime Deployment and its version.',
   Unrenderable:

@@ -4,6 +4,7 @@ import type { WatchCache } from './adapters/kube/watch-cache.ts';
 import type { WatchIncident } from './adapters/kube/watch-loop.ts';
 import { parseClusterKey } from './controllers/context.ts';
 import { clusterKeyForRequest, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
+import { registerFleetMetrics } from './controllers/manager/fleet-metrics.ts';
 import {
   updateClusterMetrics,
   updateQueueMetrics,
@@ -11,13 +12,14 @@ import {
   updateUserMetrics,
 } from './controllers/manager/metrics.ts';
 import { runPolicyCounter } from './controllers/policies/counting.ts';
+import { runPolicyWaves } from './controllers/policies/waves.ts';
 import { createQueues } from './controllers/queues.ts';
 import { registerArchiveMetrics } from './controllers/snapshots/archive-metrics.ts';
 import { countCompletions, createBackupMetrics, updateBackupMetrics } from './controllers/snapshots/backup-metrics.ts';
 import { clusterOfSubscriber } from './controllers/users/users.ts';
 import { startWatches } from './controllers/watches.ts';
 import { createDependencies, type Process } from './dependencies.ts';
-import { type KubeObject, resources } from './ports/kube.ts';
+import type { KubeObject } from './ports/kube.ts';
 
 export type Controller = {
   readonly synced: Promise<unknown>;
@@ -59,23 +61,23 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
     'resource' | 'hasSynced' | 'silentMs' | 'stuckMs' | 'synced'
   >[];
 
-  /**
-   * Startup does not wait for the EtcdCluster cache to sync. Crossplane provides that CRD, and members must still be
-   * repaired if it is missing.
-   */
-  const requiredCaches = watches.filter(({ resource }) => resource !== resources.etcdclusters);
+  // Members must still be repaired if these CRDs are missing. Crossplane provides the first.
+  const requiredCaches = watches.filter((cache) => cache !== caches.claims && cache !== caches.policies);
 
   const { ctx, secrets, userSecrets, userCertificates, close } = await createDependencies(own, caches);
   const { clock } = ctx;
   const backupMetrics = createBackupMetrics(metrics.registry);
   registerArchiveMetrics(metrics.registry, ctx.archives);
+  registerFleetMetrics(metrics.registry, caches);
   const queues = createQueues(ctx, metrics, options.workers);
   const stopping = new AbortController();
 
+  // matchesGlob compiles its pattern at every call.
+  const isManaged = (cluster: string): boolean => options.clusters === '*/*' || matchesGlob(cluster, options.clusters);
   const enqueue = (queue: Queue, key: string): void => {
     if (!inShard(parseClusterKey(key).namespace)) return;
     const cluster = clusterKeyForRequest(queue, key, caches);
-    if (cluster === undefined || matchesGlob(cluster, options.clusters)) queues[queue].enqueue(key);
+    if (cluster === undefined || isManaged(cluster)) queues[queue].enqueue(key);
   };
 
   return {
@@ -117,7 +119,9 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
       userSecrets.onChange((subscriber) => enqueue('users', clusterOfSubscriber(subscriber)));
       userCertificates.onChange((cluster) => enqueue('users', cluster));
       enqueueOnChanges(caches, enqueue);
-      if (shard.index === 0) void runPolicyCounter({ kube, clock, log, metrics }, stopping.signal);
+      if (shard.index > 0) return;
+      void runPolicyCounter({ kube, caches, clock, log, metrics }, stopping.signal);
+      void runPolicyWaves({ kube, caches, clock, log, isManaged }, stopping.signal);
     },
     stop: async () => {
       stopping.abort();

@@ -52,6 +52,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'watches.ts',
     'reconcile.ts',
     'preflight.ts',
+    'stale-status.ts',
     'update-status.ts',
     'execute.ts',
     'tracing',

@@ -11,7 +11,7 @@ import { changedFields, evaluatePolicies } from '../functions/policy/decide.ts';
 import type { PolicyContribution } from '../functions/policy/effective.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
 import { matchesNamespace } from '../functions/policy/match.ts';
-import { type ClusterInNamespace, type Rendered, render } from '../functions/policy/pipeline.ts';
+import { type ClusterInNamespace, joinWaves, type Rendered, render } from '../functions/policy/pipeline.ts';
 import { findViolations } from '../functions/policy/violations.ts';
 
 /** Messages keyed by policy name. */
@@ -110,7 +110,7 @@ export type Change = {
 };
 
 export type Rollout = {
-  /** What changes as soon as the policies are applied, because of `existing: Change`. */
+  /** What changes without an edit, because of `existing: Change`. */
   readonly atOnce: Change | undefined;
   /** What else changes with the next spec edit. */
   readonly nextEdit: Change | undefined;
@@ -125,7 +125,7 @@ export const previewRollout = (
 ): Rollout => {
   const current = render(steps, etcdCluster, was.map(withoutLimits));
   const next = policies.map(withoutLimits);
-  const now = render(steps, etcdCluster, next, running(current, etcdCluster));
+  const now = render(steps, etcdCluster, next, running(current, etcdCluster, next));
   const edited = render(
     steps,
     etcdCluster,
@@ -138,13 +138,17 @@ export const previewRollout = (
 /** Simulates an edit by making the accepted spec differ from the current one. No step reads this field. */
 const EDITED = { edited: true };
 
-/** The objects of a bootstrapped cluster whose last accepted spec is that of `accepted`. */
-const running = ({ objects }: Rendered, accepted: ClusterInNamespace): Rendered['objects'] => {
+/** The objects of a bootstrapped cluster whose last accepted spec is that of `accepted`, in the waves of `policies`. */
+const running = (
+  { objects }: Rendered,
+  accepted: ClusterInNamespace,
+  policies: readonly EtcdPolicy[] = [],
+): Rendered['objects'] => {
   const quorum = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (quorum === undefined) return objects;
   const policy = { given: quorum.spec.policy?.given ?? [], claim: accepted.spec };
   const status = { phase: 'Running', clusterID: 'formed', version: quorum.spec.version };
-  return { ...objects, [QUORUM_KEY]: { ...quorum, spec: { ...quorum.spec, policy }, status } };
+  return { ...objects, [QUORUM_KEY]: { ...joinWaves(quorum, policies), spec: { ...quorum.spec, policy }, status } };
 };
 
 const diffRendered = (before: Rendered, after: Rendered): Change | undefined => {

@@ -8,7 +8,7 @@ import type { LabelSelector, ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdPolicyMode = 'Audit' | 'Enforce';
 /**
- * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: immediately, with a rolling restart.
+ * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: in waves, with a rolling restart of each cluster.
  */
 export type EtcdPolicyExisting = 'Keep' | 'Change';
 export type EtcdPolicyLimitsServiceType = 'LoadBalancer' | 'NodePort';
@@ -36,6 +36,23 @@ export interface EtcdPolicy {
    * Counts of the affected EtcdClusters, updated about a minute after a policy changes and every five minutes.
    */
   status?: EtcdPolicyStatus;
+}
+/**
+ * How changes reach existing clusters if existing is Change.
+ */
+export interface EtcdPolicyRollout {
+  /**
+   * Number of clusters that are updated at a time. 0 pauses the rollout. Defaults to 10.
+   */
+  maxConcurrent?: number;
+  /**
+   * The rollout stops while more than this many clusters have become degraded or stalled during their update. Defaults to 0.
+   */
+  maxFailed?: number;
+  /**
+   * How long an updated cluster must stay ready before the next takes its place. Defaults to 30.
+   */
+  minReadySeconds?: number;
 }
 /**
  * EtcdClusters that the policy applies to. Defaults to all.
@@ -197,9 +214,13 @@ export interface EtcdPolicySpec {
    */
   order?: number;
   /**
-   * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: immediately, with a rolling restart.
+   * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: in waves, with a rolling restart of each cluster.
    */
   existing?: EtcdPolicyExisting;
+  /**
+   * How changes reach existing clusters if existing is Change.
+   */
+  rollout?: EtcdPolicyRollout;
   /**
    * EtcdClusters that the policy applies to. Defaults to all.
    */
@@ -230,7 +251,11 @@ export interface EtcdPolicyStatus {
    */
   violating?: number;
   /**
-   * Matched clusters that keep earlier defaults or patches until their next edit.
+   * Matched clusters that keep earlier defaults or patches until their next edit or wave.
    */
   waiting?: number;
+  /**
+   * Up to ten of the clusters, as namespace/name, whose failure has stopped the rollout. Updated within seconds, and absent unless the rollout is stopped.
+   */
+  rolloutStoppedBy?: string[];
 }

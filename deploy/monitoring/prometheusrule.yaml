@@ -48,6 +48,14 @@ spec:
           annotations:
             summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is still suspended, so failed members are not repaired"
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclustersuspended
+        - alert: EtcdPolicyRolloutStopped
+          expr: max by (policy) (etcd_operator_policy_rollout_stopped) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The rollout of EtcdPolicy {{ $labels.policy }} has stopped, because updated clusters have failed
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdpolicyrolloutstopped
         - alert: EtcdChangeUnfinished
           expr: max(etcd_operator_oldest_change_seconds) > 1800
           labels:
@@ -129,6 +137,14 @@ spec:
           annotations:
             summary: The etcd operator or one of its shards is not running, so failed members are not being repaired
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorabsent
+        - alert: EtcdClusterNotSynced
+          expr: max by (reason) (etcd_operator_clusters_not_synced{reason!="ReconcilePaused"}) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: Crossplane is not applying the spec of {{ $value }} etcd clusters ({{ $labels.reason }})
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusternotsynced
         - alert: EtcdOperatorFailing
           expr: sum(rate(etcd_operator_passes_total{outcome="failed"}[10m])) > 0
           for: 15m

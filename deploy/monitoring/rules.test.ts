@@ -1,9 +1,11 @@
 /** Checks the alert rules against the operator's metrics and docs/alerts.md. */
+
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { registerFleetMetrics } from '../../runtime/controllers/manager/fleet-metrics.ts';
 import { createMetrics } from '../../runtime/controllers/manager/metrics.ts';
 import { registerArchiveMetrics } from '../../runtime/controllers/snapshots/archive-metrics.ts';
 import { createBackupMetrics } from '../../runtime/controllers/snapshots/backup-metrics.ts';
@@ -38,6 +40,7 @@ test('each section of docs/alerts.md links to a runbook', async () => {
 test('the alerts use only operator metrics and labels that exist', async () => {
   const { registry } = createMetrics();
   createBackupMetrics(registry);
+  registerFleetMetrics(registry, { claims: { list: () => [] }, policies: { list: () => [] } });
   registerArchiveMetrics(registry, new Map());
   for (const { alert, expr } of rules) {
     for (const [, name = '', filter = ''] of expr.matchAll(/(etcd_operator_\w+)(?:\{([^}]*)\})?/g)) {

@@ -44,16 +44,20 @@ rules:
   # finalizer for the final snapshot; claim-policy.yaml denies all other changes.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdclusters]
-    verbs: [get, watch, patch]
+    verbs: [get, list, watch, patch]
+  # To report a cluster's health while Crossplane does not.
+  - apiGroups: [etcd-operator.cozystack.io]
+    resources: [etcdclusters/status]
+    verbs: [patch]
   # To make a Certificate an owner of its Secret, so that cert-manager does not reissue the Secret of a deleted cluster,
   # and to request the client certificates of EtcdUsers. certificate-policy.yaml denies writes to all other Certificates.
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, list, watch, create, patch, delete]
-  # To count the EtcdClusters that each EtcdPolicy matches.
+  # To count the EtcdClusters that each EtcdPolicy matches, and to roll its changes out in waves.
   - apiGroups: [etcd-operator.cozystack.io]
-    resources: [etcdclusters, etcdpolicies]
-    verbs: [list]
+    resources: [etcdpolicies]
+    verbs: [list, watch]
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdpolicies/status]
     verbs: [patch]

@@ -51,6 +51,8 @@ spec:
   # Takes precedence over plan-paid, which has order 0.
   order: 10
   existing: Change
+  # Five clusters at a time. The rollout stops as soon as one of them fails.
+  rollout: {maxConcurrent: 5, maxFailed: 0}
   match:
     namespaces:
       matchLabels: {plan: paid}

@@ -1,9 +1,11 @@
 /** The `Policy` step computes the effective spec for later steps and rejects specs that violate a policy's limits. */
+
 import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
+import { readPolicyWaves } from '../../api/policy-wave.ts';
 import {
   asRecord,
   type Cluster,
@@ -47,6 +49,7 @@ export const composePolicy: Compose = handleRenderErrors((request) => {
     namespaceLabels: namespaceLabels(request, cluster, policies),
     policies,
     accepted: lastAccepted(request, cluster),
+    waves: readPolicyWaves(ownQuorum(request, cluster)),
     exists: bootstrapped === 'yes',
     unbootstrapped: bootstrapped === 'no',
   });

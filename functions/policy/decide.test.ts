@@ -88,11 +88,32 @@ describe('an existing cluster', () => {
     assert.equal(after(clusterSpec({ options: {} })).spec?.resources?.limits?.memory, '2Gi');
   });
 
-  test('gets the new default immediately with existing: Change', () => {
+  test("gets the new default with existing: Change once it is in that policy's wave", () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
-    const { spec, status } = evaluatePolicies(input({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
-    assert.equal(spec?.resources?.limits?.memory, '2Gi');
-    assert.equal(status.waiting, undefined);
+    const policies = [memory('2Gi', { existing: 'Change' })];
+    const inWave = (name: string) => {
+      const { spec, status } = evaluatePolicies(input({ accepted, policies, waves: new Map([[name, 'Healthy']]) }));
+      return [spec?.resources?.limits?.memory, status.waiting];
+    };
+    assert.deepEqual(inWave('silver'), ['1Gi', { gold: 'resources.limits.memory' }]);
+    assert.deepEqual(inWave('gold'), ['2Gi', undefined]);
+  });
+
+  test('waits for a wave if two policy changes have an effect only together', () => {
+    const silver = { ...memory('1Gi'), metadata: { name: 'silver' } };
+    const accepted = running(clusterSpec(), memory('1Gi'), silver);
+    const policies = ['gold', 'silver'].map((name) => policy(name, { existing: 'Change' }));
+    const { spec, status } = evaluatePolicies(input({ accepted, policies }));
+    assert.deepEqual([spec?.resources?.limits?.memory, Object.keys(status.waiting ?? {})], ['1Gi', ['silver']]);
+  });
+
+  test('waits for a wave before another default class replaces its volumes', () => {
+    const claim = clusterSpec({ storage: { medium: '', replaceVolumes: true } });
+    const disk = (storageClassName: string) =>
+      policy('disk', { existing: 'Change', defaults: { storage: { storageClassName } } });
+    const before = running(claim, disk('slow'));
+    const { accepted, status } = evaluatePolicies(input({ claim, accepted: before, policies: [disk('fast')] }));
+    assert.deepEqual([accepted, status.waiting], [before, { disk: 'storage.storageClassName' }]);
   });
 
   test('keeps the last accepted spec when an edit is rejected, and can only be scaled within the limits', () => {
@@ -185,7 +206,11 @@ describe('an existing cluster', () => {
 
   test('keeps its default 1Gi volumes when a policy sets a smaller size', () => {
     const small = policy('disk', { defaults: { storage: { size: '500Mi' } }, existing: 'Change' });
-    assert.equal(evaluatePolicies(input({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
+    assert.equal(
+      evaluatePolicies(input({ accepted: running(), policies: [small], waves: new Map([['disk', 'Healthy']]) })).spec
+        ?.storage?.size,
+      '1Gi',
+    );
   });
 
   test('is still rendered if its EtcdQuorum is lost, even if it violates a limit', () => {

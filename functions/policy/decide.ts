@@ -1,8 +1,10 @@
 /** Evaluates the EtcdPolicies for a cluster: which defaults and patches it gets, and whether its spec is rejected. */
+
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
+import type { PolicyWaves } from '../../api/policy-wave.ts';
 import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { asRecord, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
@@ -27,6 +29,8 @@ export type PolicyInput = {
   readonly policies: readonly EtcdPolicy[];
   /** Undefined for a new cluster, and for one whose EtcdQuorum is lost. */
   readonly accepted: Accepted | undefined;
+  /** The policies whose wave the cluster is in, so that it receives their changes without an edit. */
+  readonly waves?: PolicyWaves;
   /** Whether the cluster was ever bootstrapped. */
   readonly exists: boolean;
   /** Whether it is known never to have been bootstrapped, so that its volumes are empty and can be recreated. */
@@ -92,17 +96,51 @@ const hasDefaultsOrPatches = ({ defaults, patches }: PolicyContribution): boolea
 
 /** Resolves the desired spec against the policy values that the cluster should have now. */
 const resolveDesiredSpec = (
-  { claim: cluster, accepted, unbootstrapped }: PolicyInput,
+  { claim: cluster, accepted, unbootstrapped, waves }: PolicyInput,
   enforced: readonly EtcdPolicy[],
 ): ResolvedSpec => {
   const contributions = enforced.map(toContribution).filter(hasDefaultsOrPatches);
   // A wrong default may be what prevents bootstrap, so the cluster gets the corrected one immediately.
   if (accepted === undefined || unbootstrapped === true) return resolveSpec({ claim: cluster, given: contributions });
   if (isEdited(accepted, cluster)) return preserveVolumes(accepted, { claim: cluster, given: contributions });
-  const changing = enforced.filter(({ spec }) => spec.existing === 'Change').map(({ metadata }) => metadata.name);
-  const kept = accepted.given.filter(({ name }) => !changing.includes(name));
-  const given = [...kept, ...contributions.filter(({ name }) => changing.includes(name))];
-  return preserveVolumes(accepted, { claim: cluster, given });
+  let resolved = preserveVolumes(accepted, { claim: cluster, given: accepted.given });
+  for (const contribution of enforced.filter(({ spec }) => spec.existing === 'Change').map(toContribution)) {
+    if (hasContribution(accepted, contribution)) continue;
+    // A change that has no effect on this cluster need not wait for a wave.
+    if (waves?.has(contribution.name) === true || effectsOf(contribution, resolved).length === 0) {
+      resolved = preserveVolumes(accepted, withContribution(resolved.accepted, contribution));
+    }
+  }
+  return resolved;
+};
+
+const hasContribution = ({ given }: Accepted, contribution: PolicyContribution): boolean => {
+  const before = given.find(({ name }) => name === contribution.name);
+  return before === undefined ? !hasDefaultsOrPatches(contribution) : equalJson(before, contribution);
+};
+
+const withContribution = ({ claim, given }: Accepted, contribution: PolicyContribution): Accepted => ({
+  claim,
+  given: [...given.filter(({ name }) => name !== contribution.name), contribution].filter(hasDefaultsOrPatches),
+});
+
+/** The fields that would change if the cluster received a policy's current values, or why it cannot. */
+const effectsOf = (contribution: PolicyContribution, { accepted, effective }: ResolvedSpec): readonly string[] => {
+  // In steady state the cluster has this policy's values, and comparing specs would double the reconcile time.
+  if (hasContribution(accepted, contribution)) return [];
+  const changed = withContribution(accepted, contribution);
+  // With `replaceVolumes`, another class or a smaller size moves every member.
+  const mayReplace = effective.spec.storage?.replaceVolumes === true;
+  const next = (mayReplace ? resolveSpec(changed) : preserveVolumes(accepted, changed)).effective;
+  if (next.problem !== undefined) return [next.problem];
+  const before = accepted.given.find(({ name }) => name === contribution.name);
+  const patches = (of: PolicyContribution | undefined) =>
+    of?.patches?.filter(({ target }) => target !== 'EtcdCluster') ?? [];
+  // The order decides which of two patches of the same field wins.
+  const isSame =
+    equalJson(patches(before), patches(contribution)) &&
+    (patches(before).length === 0 || before?.order === contribution.order);
+  return [...changedFields(effective.spec, next.spec, ''), ...(isSame ? [] : ['patches'])];
 };
 
 /** Kubernetes can neither shrink a volume nor change its class, so policy changes never do either. */
@@ -241,29 +279,12 @@ const byPolicy = (
     }),
   );
 
-/** The fields that the next spec edit would change, and those that Audit policies would change if enforced. */
-const pendingChanges = (
-  matched: readonly EtcdPolicy[],
-  { accepted, effective }: ResolvedSpec,
-): Partial<EtcdClusterPolicy> => {
+/** The fields that the next spec edit or wave would change, and those that Audit policies would change if enforced. */
+const pendingChanges = (matched: readonly EtcdPolicy[], resolved: ResolvedSpec): Partial<EtcdClusterPolicy> => {
   const differing = (modes: readonly string[]) =>
     byPolicy(
       matched.filter(({ spec }) => modes.includes(spec.mode)),
-      (policy) => {
-        const contribution = toContribution(policy);
-        const before = accepted.given.find(({ name }) => name === contribution.name);
-        // In steady state the cluster has this policy's values, and comparing specs would double the reconcile time.
-        if (before === undefined ? !hasDefaultsOrPatches(contribution) : equalJson(before, contribution)) return [];
-        const others = accepted.given.filter(({ name }) => name !== contribution.name);
-        const next = preserveVolumes(accepted, { claim: accepted.claim, given: [...others, contribution] }).effective;
-        if (next.problem !== undefined) return [next.problem];
-        const patches = (of: PolicyContribution | undefined) =>
-          of?.patches?.filter(({ target }) => target !== 'EtcdCluster') ?? [];
-        return [
-          ...changedFields(effective.spec, next.spec, ''),
-          ...(equalJson(patches(before), patches(contribution)) ? [] : ['patches']),
-        ];
-      },
+      (policy) => effectsOf(toContribution(policy), resolved),
     );
   return { waiting: differing(['Enforce']), audited: differing(['Audit']) };
 };

@@ -70,7 +70,12 @@ test('a tenant on the free plan gets a small cluster with the status shown in th
 
 test('a paid cluster gets more memory when its wave begins, and does not restart again after the last wave', async () => {
   const [free, paid, next] = (await readExamplePolicies('tenants.yaml')) as [EtcdPolicy, EtcdPolicy, EtcdPolicy];
-  const input = { claim: clusterSpec(), namespace: 'shop', exists: true };
+  const input = {
+    claim: clusterSpec(),
+    namespace: 'shop',
+    exists: true,
+    waves: new Map([['plan-paid-next', 'Healthy' as const]]),
+  };
   const memory = (verdict: ReturnType<typeof evaluatePolicies>) => verdict.spec?.resources?.limits?.memory;
   const inWave = (wave: string) => ({ ...input, namespaceLabels: { plan: 'paid', wave } });
 

@@ -1,7 +1,10 @@
 /** Runs the Composition's steps for one EtcdCluster as Crossplane does, to preview the objects that it would get. */
+
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { API_VERSION, GROUP } from '../../api/names.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { ANNOTATIONS, API_VERSION, GROUP } from '../../api/names.ts';
+import { formatPolicyWaves } from '../../api/policy-wave.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from '../composing/cluster.ts';
 import type { Resource, Struct } from '../composing/protocol.ts';
@@ -61,6 +64,13 @@ export const render = (
     problems: problem === undefined ? [] : [problem],
     refusal,
   };
+};
+
+/** The EtcdQuorum of a cluster whose turn it is to receive the changes of these policies. */
+export const joinWaves = (quorum: EtcdQuorum, policies: readonly EtcdPolicy[]): EtcdQuorum => {
+  const waves = formatPolicyWaves(new Map(policies.map(({ metadata }) => [metadata.name ?? '', 'Healthy'])));
+  const annotations = { ...quorum.metadata.annotations, [ANNOTATIONS.policyWaves]: waves };
+  return { ...quorum, metadata: { ...quorum.metadata, annotations } };
 };
 
 /** The parts of the EtcdPolicy CRD that the `Policy` step checks before it lists policies. */

@@ -1,11 +1,12 @@
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { Resource } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { type PipelineResult, runPipeline, select } from '../run-pipeline.ts';
 import { compose, type StepName } from '../steps.ts';
-import { POLICY_CRD } from './pipeline.ts';
+import { joinWaves, POLICY_CRD } from './pipeline.ts';
 
 export const policy = (name: string, spec: Partial<EtcdPolicy['spec']> = {}): EtcdPolicy => ({
   apiVersion: API_VERSION,
@@ -41,6 +42,15 @@ export const namespaceWith = (labels: object = {}): object => ({
   metadata: { name: 'shop', labels },
 });
 
+/** Annotates the EtcdQuorum as the controller does when it is the cluster's turn to receive these policies' changes. */
+const inWavesOf = (policies: readonly EtcdPolicy[], observed: Record<string, Resource>): Record<string, Resource> => {
+  const quorum = observed.quorum?.resource as EtcdQuorum | undefined;
+  const changing = policies.filter(({ spec }) => spec.existing === 'Change');
+  return quorum === undefined || changing.length === 0
+    ? observed
+    : { ...observed, quorum: { resource: joinWaves(quorum, changing) } };
+};
+
 /** Runs the Composition's pipeline for the EtcdCluster `shop/demo`. Override `run` to simulate other functions. */
 export const reconcile = (
   { claim: cluster, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
@@ -51,7 +61,7 @@ export const reconcile = (
     steps: STEPS.map((kind) => ({ apiVersion: INPUT_API_VERSION, kind })),
     observed: {
       composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: cluster, status } },
-      resources: observed,
+      resources: inWavesOf(policies, observed),
     },
     fetch: (selector) => select(objects, selector),
     previous: after?.requirements ?? [],

@@ -186,6 +186,13 @@ const GROUPS = [
     page: 'docs/runbooks/operator-down.md',
   },
   {
+    reasons: ['CrossplaneUnresponsive'],
+    suggest: (_, kubectl) => [
+      { purpose: 'check that Crossplane is running', command: kubectl('get pods -A -l app=crossplane', null) },
+    ],
+    page: 'docs/runbooks/operator-down.md#crossplane-is-not-updating-clusters',
+  },
+  {
     reasons: ['DeadlineExceeded'],
     suggest: combine(describePod, checkOperator),
     page: 'docs/runbooks/change-stuck.md',

@@ -125,7 +125,9 @@ const AUXILIARY_CONDITIONS = ['Synced', 'CertificatesValid', 'BackupHealthy'] as
 
 const findFailedAuxiliary = (conditions: Conditions): Condition | undefined =>
   AUXILIARY_CONDITIONS.map((type) => conditions.get(type)).find(
-    (one) => one?.status === 'False' && !TRANSIENT_REASONS.has(one.reason),
+    (one) =>
+      one?.reason === ('CrossplaneUnresponsive' satisfies Reason) ||
+      (one?.status === 'False' && !TRANSIENT_REASONS.has(one.reason)),
   );
 
 const NUMBERS = ['none', 'one', 'two', 'three', 'four'] as const;

@@ -54,6 +54,7 @@ describe('a watch event enqueues', () => {
     assert.deepEqual(requestsFor('quorums', undefined, fakeObject('demo'), caches), {
       claims: ['ns/demo'],
       clusters: ['ns/demo'],
+      statuses: ['ns/demo'],
       restores: ['ns/back'],
       defrags: ['ns/now'],
       snapshots: ['ns/new', 'ns/waits'],

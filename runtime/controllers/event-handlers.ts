@@ -28,6 +28,7 @@ import {
 export type Queue =
   | 'claims'
   | 'clusters'
+  | 'statuses'
   | 'restores'
   | 'defrags'
   | 'defragPolicies'
@@ -147,10 +148,11 @@ const clustersUsedFrom: MapFunc<Namespace> = ({ metadata }, { users }) =>
  * cluster with the same name.
  */
 const EVENT_HANDLERS: { readonly [K in Kind]: EventHandler<ObjectOf<K>> } = {
-  claims: { claims: ownKey },
+  claims: { claims: ownKey, statuses: ownKey },
   quorums: {
     claims: ownKey,
     clusters: ownKey,
+    statuses: ownKey,
     restores: restoresOf(ownKey),
     defrags: defragsOf(ownKey),
     snapshots: waitingSnapshotsOf,
@@ -184,6 +186,8 @@ const EVENT_HANDLERS: { readonly [K in Kind]: EventHandler<ObjectOf<K>> } = {
   schedules: { claims: clusterKeyFromRef, clusters: when(hasLostQuorum, clusterKeyFromRef), schedules: ownKey },
   jobs: { snapshots: keyFromLabel(SNAPSHOT_LABEL) },
   archivers: { schedules: keyFromLabel(LABELS.archiver) },
+  // Counts and waves concern the whole fleet, and poll this cache.
+  policies: {},
   users: { users: clusterOfUser },
   namespaces: { users: clustersUsedFrom },
 };
@@ -223,9 +227,9 @@ export const requestsFor = <K extends Kind>(
 export const clusterKeyForRequest = (
   queue: Queue,
   key: string,
-  watches: { readonly [Q in Exclude<Queue, 'claims' | 'clusters' | 'users'>]: Pick<Watches[Q], 'get'> },
+  watches: { readonly [Q in Exclude<Queue, 'claims' | 'clusters' | 'statuses' | 'users'>]: Pick<Watches[Q], 'get'> },
 ): string | undefined => {
-  if (queue === 'claims' || queue === 'clusters' || queue === 'users') return key;
+  if (queue === 'claims' || queue === 'clusters' || queue === 'statuses' || queue === 'users') return key;
   const { namespace, name } = parseClusterKey(key);
   const object = watches[queue].get(namespace, name);
   return object === undefined ? undefined : clusterKeyFromRef(object);

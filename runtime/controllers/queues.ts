@@ -1,4 +1,5 @@
 /** Creates the work queues: one for clusters, and one for each other kind that has its own reconciler. */
+
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { KubeObject } from '../ports/kube.ts';
 import { type ControllerContext, isClusterDeleted, parseClusterKey } from './context.ts';
@@ -6,12 +7,14 @@ import { reconcileDefrag } from './defragmentation/defrags.ts';
 import { type DefragPolicyContext, reconcileDefragPolicy } from './defragmentation/policies.ts';
 import type { Queue } from './event-handlers.ts';
 import type { Metrics } from './manager/metrics.ts';
+import { createPolling } from './manager/polling.ts';
 import { createWorkQueue, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
 import { createReconciler } from './reconcile.ts';
 import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
 import { type LastSnapshotContext, reconcileLastSnapshot } from './snapshots/last-snapshots.ts';
 import { reconcileSchedule, type ScheduleContext } from './snapshots/schedules.ts';
 import { reconcileSnapshot } from './snapshots/snapshots.ts';
+import { createStatusCorrector } from './stale-status.ts';
 import type { UserContext } from './users/apply.ts';
 import { createUserReconciler } from './users/users.ts';
 import type { Watches } from './watches.ts';
@@ -47,15 +50,8 @@ const createWaitRecorder = ({ log, clock }: ReconcileContext, metrics: Metrics, 
 
 const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: number): WorkQueue => {
   const { caches, log, clock } = ctx;
-  /**
-   * The resync interval for a cluster in steady state. It grows with the number of clusters, so that 500 of them remain
-   * cheap.
-   */
-  const resyncMs = (): number => {
-    const base = Math.min(60_000, Math.max(10_000, caches.quorums.list().length * 120));
-    return base * (0.9 + Math.random() * 0.2);
-  };
-  const reconciler = createReconciler(ctx, resyncMs, {
+  const polling = createPolling(clock.elapsed);
+  const reconciler = createReconciler(ctx, polling.resyncMs, {
     onChangeEnd: ({ kind, outcome, seconds }) => {
       metrics.changes.inc({ kind, outcome });
       metrics.changeSeconds.observe({ kind }, seconds);
@@ -70,6 +66,7 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       const cluster = parseClusterKey(key);
       if (isClusterDeleted(caches, cluster)) {
         reconciler.forget(cluster);
+        polling.forget(key);
         ctx.lastSeen.delete(key);
         ctx.histories.delete(key);
         ctx.authStatusCache.delete(key);
@@ -84,8 +81,11 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       metrics.passes.inc({ outcome });
       metrics.steps.inc({ step: step.do, outcome, reason: reason ?? '' });
       if (outcome === 'vetoed') metrics.vetoes.inc();
-      log.debug({ cluster: key, rule, step, seen: observed, outcome, againMs: requeueAfterMs }, 'pass');
-      return requeueAfterMs;
+      // An applied step is progress, even if the next one looks the same.
+      if (outcome === 'applied') polling.forget(key);
+      const delayMs = polling.backOff(key, `${outcome} ${rule} ${reason} ${observed}`, requeueAfterMs);
+      log.debug({ cluster: key, rule, step, seen: observed, outcome, againMs: delayMs }, 'pass');
+      return delayMs;
     },
     onOutcome: (outcome) => {
       const { key, ranMs, error, failures } = outcome;
@@ -135,7 +135,11 @@ export const createQueues = (
     return queue;
   };
   const reconcileUsers = createUserReconciler(ctx);
+  const correctStatus = createStatusCorrector(ctx);
   return {
+    statuses: createQueue('statuses', 'status', caches.claims, (_, namespace, name, signal) =>
+      correctStatus({ namespace, name }, signal),
+    ),
     claims: createQueue('claims', 'claim', caches.claims, reconcileLastSnapshot),
     clusters: createClusterQueue(ctx, metrics, workers),
     restores: createQueue('restores', 'restore', caches.restores, reconcileRestore),

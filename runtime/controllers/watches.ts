@@ -1,8 +1,9 @@
 /** The controller's informer caches, and the index functions that map each object to its cluster. */
 import type { Namespace, Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
-import { LABELS } from '../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { userClusterRef } from '../../api/users.ts';
 import { startWatchCache, type WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { WatchIncident } from '../adapters/kube/watch-loop.ts';
@@ -13,7 +14,6 @@ import { defragPolicyKind } from './defragmentation/policies.ts';
 import { defragKind } from './defragmentation/status.ts';
 import { trimNode } from './observe/nodes.ts';
 import { restoreKind } from './restore/restores.ts';
-import { trimEtcdCluster } from './snapshots/last-snapshots.ts';
 import { scheduleKind } from './snapshots/schedules.ts';
 import { snapshotKind } from './snapshots/snapshot-jobs.ts';
 import { userKind } from './users/apply.ts';
@@ -47,6 +47,21 @@ export const clusterKeyFromRef = ({
 
 /** Unlike other kinds, an EtcdUser can refer to a cluster in another namespace. */
 export const clusterOfUser = (user: Stored<EtcdUser>): string => clusterKey(userClusterRef(user));
+
+/** Keeps the fields that the controller reads, because whole EtcdClusters would use a lot of memory. */
+const trimEtcdCluster = (etcdCluster: Stored<EtcdCluster>): void => {
+  const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
+  const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
+  const { phase, members, leader, policy, conditions } = etcdCluster.status ?? {};
+  Object.assign(etcdCluster, {
+    metadata: {
+      ...{ name, namespace, uid, resourceVersion, deletionTimestamp, finalizers },
+      annotations: skip === undefined ? undefined : { [ANNOTATIONS.skipLastSnapshot]: skip },
+    },
+    spec: undefined,
+    status: { phase, members, leader, policy, conditions },
+  });
+};
 
 /** Only the labels of a namespace are read. */
 const trimNamespace = (namespace: Stored<Namespace>): void => {
@@ -116,6 +131,7 @@ export const startWatches = (options: {
     schedules: watch(scheduleKind, clusterKeyFromRef),
     jobs: watch(resources.jobs, keyFromLabel(SNAPSHOT_OF_LABEL), SNAPSHOT_LABEL),
     archivers: watch<Pod>(resources.pods, ({ metadata }) => metadata.namespace, LABELS.archiver),
+    policies: watch(resources.etcdpolicies, () => undefined),
     users: watch(userKind, clusterOfUser),
     namespaces: watch<Namespace>(resources.namespaces, () => undefined, undefined, trimNamespace),
   };

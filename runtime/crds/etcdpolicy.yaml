@@ -22,8 +22,9 @@ spec:
         - {name: Order, type: integer, jsonPath: .spec.order}
         - {name: Matched, type: integer, jsonPath: .status.matched, description: EtcdClusters in the selected namespaces.}
         - {name: Violating, type: integer, jsonPath: .status.violating, description: Matched clusters that violate a limit.}
-        - {name: Waiting, type: integer, jsonPath: .status.waiting, description: Matched clusters with changes pending until their next edit.}
+        - {name: Waiting, type: integer, jsonPath: .status.waiting, description: Matched clusters with changes pending until their next edit or wave.}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Stopped by, type: string, jsonPath: '.status.rolloutStoppedBy[0]', description: A cluster whose failure has stopped the rollout.}
       schema:
         openAPIV3Schema:
           description: >-
@@ -61,7 +62,28 @@ spec:
                   default: Keep
                   description: >-
                     When changed defaults and patches reach existing clusters. Keep: at the next edit of the
-                    EtcdCluster. Change: immediately, with a rolling restart.
+                    EtcdCluster. Change: in waves, with a rolling restart of each cluster.
+                rollout:
+                  type: object
+                  description: How changes reach existing clusters if existing is Change.
+                  properties:
+                    maxConcurrent:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Number of clusters that are updated at a time. 0 pauses the rollout. Defaults to 10.
+                    maxFailed:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: >-
+                        The rollout stops while more than this many clusters have become degraded or stalled during
+                        their update. Defaults to 0.
+                    minReadySeconds:
+                      type: integer
+                      format: int32
+                      minimum: 5
+                      description: How long an updated cluster must stay ready before the next takes its place. Defaults to 30.
                 match:
                   type: object
                   description: EtcdClusters that the policy applies to. Defaults to all.
@@ -678,4 +700,10 @@ spec:
               properties:
                 matched: {type: integer, format: int32, description: EtcdClusters in the selected namespaces.}
                 violating: {type: integer, format: int32, description: Matched clusters that violate a limit.}
-                waiting: {type: integer, format: int32, description: Matched clusters that keep earlier defaults or patches until their next edit.}
+                waiting: {type: integer, format: int32, description: Matched clusters that keep earlier defaults or patches until their next edit or wave.}
+                rolloutStoppedBy:
+                  type: array
+                  description: >-
+                    Up to ten of the clusters, as namespace/name, whose failure has stopped the rollout. Updated within
+                    seconds, and absent unless the rollout is stopped.
+                  items: {type: string}

@@ -260,6 +260,22 @@ const cases: readonly Case[] = [
     },
   },
   {
+    alert: 'EtcdClusterNotSynced',
+    problem: { 'etcd_operator_clusters_not_synced{reason="CrossplaneUnresponsive"}': '_x10 2x20' },
+    firesAfter: 5,
+    labels: { reason: 'CrossplaneUnresponsive' },
+    summary: 'Crossplane is not applying the spec of 2 etcd clusters (CrossplaneUnresponsive)',
+    harmless: { 'etcd_operator_clusters_not_synced{reason="ReconcilePaused"}': '1x30' },
+  },
+  {
+    alert: 'EtcdPolicyRolloutStopped',
+    problem: { 'etcd_operator_policy_rollout_stopped{policy="gold"}': '_x10 1x20' },
+    firesAfter: 5,
+    labels: { policy: 'gold' },
+    summary: 'The rollout of EtcdPolicy gold has stopped, because updated clusters have failed',
+    harmless: { 'etcd_operator_policy_rollout_stopped{policy="gold"}': '_x10 1x2 stale' },
+  },
+  {
     alert: 'EtcdOperatorFailing',
     problem: { 'etcd_operator_passes_total{outcome="failed"}': '0x9 0+1x30' },
     firesAfter: 16,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import type { EtcdClusterPolicy } from '../../../api/generated/etcdcluster.gen.ts';
+import { directCache } from '../../../test/controllers/direct-cache.ts';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
 import { resources } from '../../ports/kube.ts';
@@ -34,8 +35,9 @@ describe("the count of each policy's clusters", () => {
       });
     };
     policy('gold');
+    const caches = { policies: directCache(fake, etcdpolicies), claims: directCache(fake, etcdclusters) };
     const counting = runPolicyCounter(
-      { kube: fake.kube, clock, metrics, log: { info: logAt('info'), warn: logAt('warn') } },
+      { kube: fake.kube, caches, clock, metrics, log: { info: logAt('info'), warn: logAt('warn') } },
       ended.signal,
     );
     open.push(async () => {
@@ -54,6 +56,7 @@ describe("the count of each policy's clusters", () => {
     return {
       fake,
       clock,
+      caches,
       logged,
       policy,
       cluster: (name: string, policy: EtcdClusterPolicy): void => {
@@ -126,37 +129,27 @@ describe("the count of each policy's clusters", () => {
     );
   });
 
-  test('includes the clusters of all pages', async () => {
-    const { cluster, round, status } = await setup();
-    for (let number = 0; number < 250; number++) cluster(`c${number}`, { matched: ['gold'] });
+  test('is absent, and not zero, until the clusters have been listed', async () => {
+    const { caches, round, status, told: metricLines } = await setup();
+    caches.claims.hasSynced = () => false;
     await round();
-    assert.equal(status()?.matched, 250);
+    assert.deepEqual([status(), await metricLines()], [undefined, []]);
   });
 
-  for (const [what, fault] of [
-    ['the API server does not serve the kind', { plural: 'etcdpolicies', status: 404, reason: 'NotFound' }],
-    ['the clusters cannot be listed', { plural: 'etcdclusters', status: 403, reason: 'Forbidden' }],
-  ] as const) {
-    test(`keeps the last numbers and warns once while ${what}`, async () => {
-      const { fake, cluster, round, status, told: metricLines, logged } = await setup();
-      cluster('a', { matched: ['gold'] });
-      await round();
-      const before = await metricLines();
-      const { remove } = fake.inject.fault({ verb: 'list', times: 9, ...fault });
-      cluster('b', { matched: ['gold'] });
-      await round();
-      await round();
-      assert.equal(status()?.matched, 1);
-      assert.deepEqual(await metricLines(), before);
-      assert.deepEqual(logged, [
-        'warn: failed to count the EtcdClusters of each EtcdPolicy; retrying every five minutes',
-      ]);
-      remove();
-      await round();
-      assert.equal(status()?.matched, 2);
-      assert.deepEqual(logged.slice(1), ['info: resumed counting the EtcdClusters of each EtcdPolicy']);
-    });
-  }
+  test('warns once while the status cannot be written', async () => {
+    const { fake, cluster, round, status, logged } = await setup();
+    const { remove } = fake.inject.fault({ verb: 'patch', times: 9, status: 403, reason: 'Forbidden' });
+    cluster('a', { matched: ['gold'] });
+    await round();
+    await round();
+    assert.deepEqual(logged, [
+      'warn: failed to count the EtcdClusters of each EtcdPolicy; retrying every five minutes',
+    ]);
+    remove();
+    await round();
+    assert.equal(status()?.matched, 1);
+    assert.deepEqual(logged.slice(1), ['info: resumed counting the EtcdClusters of each EtcdPolicy']);
+  });
 
   test('is deferred to the next round for a policy that has just been changed', async () => {
     const { fake, cluster, round, status, logged } = await setup();

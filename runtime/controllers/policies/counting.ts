@@ -4,8 +4,11 @@
  * Every write to an EtcdPolicy, including its status, makes Crossplane reconcile every EtcdCluster. The controller
  * therefore counts only periodically and after a policy has changed, and writes only counts that differ.
  */
+
 import { equalJson } from '../../../api/equal-json.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
+import type { WatchCache } from '../../adapters/kube/watch-cache.ts';
 import { countClusters, EVALUATION_GRACE_MS, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
@@ -13,18 +16,18 @@ import { FIELD_MANAGER, type Log } from '../context.ts';
 import type { Metrics } from '../manager/metrics.ts';
 
 export type CountingContext = {
-  readonly kube: Pick<Kube, 'list' | 'mergePatch'>;
+  readonly kube: Pick<Kube, 'mergePatch'>;
+  readonly caches: {
+    readonly policies: Pick<WatchCache<EtcdPolicy>, 'list'>;
+    readonly claims: Pick<WatchCache<EtcdCluster>, 'list' | 'hasSynced'>;
+  };
   readonly clock: Clock;
   readonly log: Pick<Log, 'info' | 'warn'>;
   readonly metrics: Pick<Metrics, 'policyClusters'>;
 };
 
 const ROUND_MS = 300_000;
-/** Policies are few, so listing them is cheap. Listing the EtcdClusters is not. */
 const POLL_MS = 15_000;
-
-/** Parsing a page of 500 EtcdClusters would briefly block all reconciles. */
-const PAGES = { limit: 100, deadlineMs: 30_000 } as const;
 
 const writeCounts = async (
   kube: CountingContext['kube'],
@@ -32,7 +35,7 @@ const writeCounts = async (
   counts: PolicyCounts,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (equalJson(status, counts)) return;
+  if (equalJson(status, { ...status, ...counts })) return;
   try {
     await kube.mergePatch(
       { resource: resources.etcdpolicies, name },
@@ -46,11 +49,12 @@ const writeCounts = async (
 };
 
 const countOnce = async (
-  { kube, clock, metrics }: CountingContext,
+  { kube, caches, clock, metrics }: CountingContext,
   policies: readonly Stored<EtcdPolicy>[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const clusters = policies.length === 0 ? [] : (await kube.list(resources.etcdclusters, { ...PAGES, signal })).items;
+  if (!caches.claims.hasSynced()) return;
+  const clusters = caches.claims.list();
   const counted = policies.flatMap((policy) => {
     const counts = countClusters(policy, clusters, clock.now());
     return counts === undefined ? [] : [{ policy, counts }];
@@ -71,7 +75,7 @@ const specVersions = (policies: readonly Stored<EtcdPolicy>[]): string =>
 
 /** Counts until the signal is aborted, and never rejects. Must run only on the leader. */
 export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
-  const { kube, clock, log } = ctx;
+  const { caches, clock, log } = ctx;
   let failed = false;
   let versions: string | undefined;
   // The delay lets a new leader reconcile the clusters first.
@@ -79,7 +83,7 @@ export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal
   let recountAt = Number.POSITIVE_INFINITY;
   while (!signal.aborted) {
     try {
-      const { items: policies } = await kube.list(resources.etcdpolicies, { ...PAGES, signal });
+      const policies = caches.policies.list();
       if (specVersions(policies) !== versions) recountAt = clock.now() + EVALUATION_GRACE_MS;
       versions = specVersions(policies);
       if (clock.now() >= Math.min(roundAt, recountAt)) {

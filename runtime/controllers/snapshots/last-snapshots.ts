@@ -29,23 +29,6 @@ export type LastSnapshotContext = SnapshotContext & {
   readonly caches: { readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
 };
 
-/**
- * Strips the fields that this reconciler does not read, because caching every EtcdCluster's spec and status would use a
- * lot of memory.
- */
-export const trimEtcdCluster = (etcdCluster: Stored<EtcdCluster>): void => {
-  const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
-  const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
-  Object.assign(etcdCluster, {
-    metadata: {
-      ...{ name, namespace, uid, resourceVersion, deletionTimestamp, finalizers },
-      annotations: skip === undefined ? undefined : { [ANNOTATIONS.skipLastSnapshot]: skip },
-    },
-    spec: undefined,
-    status: undefined,
-  });
-};
-
 const deletionPolicy = (
   { metadata }: Stored<EtcdCluster>,
   members: readonly Stored<EtcdMember>[],

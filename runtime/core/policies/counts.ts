@@ -3,7 +3,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyStatus } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 
-export type PolicyCounts = Required<EtcdPolicyStatus>;
+export type PolicyCounts = Required<Pick<EtcdPolicyStatus, 'matched' | 'violating' | 'waiting'>>;
 
 /** Time allowed for Crossplane to evaluate the existing clusters against a new policy. */
 export const EVALUATION_GRACE_MS = 60_000;

@@ -30,7 +30,12 @@ end
 if found.Available.status == nil then
   return { status = "Progressing", message = "The operator has not reported on this cluster yet" }
 end
+-- The operator reports the cluster's health while Crossplane does not, but cannot confirm that the spec is applied.
+local unconfirmed = found.Synced.status == "Unknown"
 if (status.observedGeneration or generation) ~= generation then
+  if unconfirmed then
+    return health("Progressing", found.Synced)
+  end
   return { status = "Progressing", message = "The operator has not observed the latest change yet" }
 end
 
@@ -52,6 +57,9 @@ if found.BackupHealthy.status == "False" then
   return health("Degraded", found.BackupHealthy)
 end
 
+if unconfirmed then
+  return health("Progressing", found.Synced)
+end
 if found.Progressing.reason == "ClusterSuspended" then
   return health("Suspended", found.Progressing)
 end

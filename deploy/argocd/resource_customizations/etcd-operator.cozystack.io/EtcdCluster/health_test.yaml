@@ -67,3 +67,7 @@ tests:
       status: Suspended
       message: "demo-0 keeps its data in memory, and a restart would lose data or quorum: increase replicas to 3 first"
     inputPath: testdata/rollout-held.yaml
+  - healthStatus:
+      status: Progressing
+      message: Crossplane is not updating this EtcdCluster
+    inputPath: testdata/crossplane-down.yaml

@@ -1,0 +1,32 @@
+/** Decides how often clusters are polled, so that the total cost stays bounded however many there are. */
+
+/** Polling every cluster at this interval per cluster makes about eight reconciles a second. */
+const MS_PER_CLUSTER = 120;
+const MIN_RESYNC_MS = 10_000;
+const MAX_POLL_MS = 60_000;
+/** What no watch reports is noticed late by at most this share of the time that the cluster has already waited. */
+const LATENESS = 0.1;
+
+export type Polling = {
+  /** The interval for a cluster in steady state. */
+  resyncMs(): number;
+  /** Lengthens the requeue delay of a cluster that keeps reporting the same `state`. */
+  backOff(cluster: string, state: string, wantedMs: number): number;
+  forget(cluster: string): void;
+};
+
+export const createPolling = (elapsed: () => number, random: () => number = Math.random): Polling => {
+  const clusters = new Map<string, { readonly state: string; readonly since: number }>();
+  const affordableMs = (): number => Math.min(MAX_POLL_MS, clusters.size * MS_PER_CLUSTER);
+  const jitter = (ms: number): number => ms * (0.9 + random() * 0.2);
+  return {
+    resyncMs: () => jitter(Math.max(MIN_RESYNC_MS, affordableMs())),
+    backOff: (cluster, state, wantedMs) => {
+      const [before, now] = [clusters.get(cluster), elapsed()];
+      const since = before?.state === state ? before.since : now;
+      clusters.set(cluster, { state, since });
+      return Math.max(wantedMs, jitter(Math.min(affordableMs(), (now - since) * LATENESS)));
+    },
+    forget: (cluster) => void clusters.delete(cluster),
+  };
+};

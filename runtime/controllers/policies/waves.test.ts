@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { readPolicyWaves } from '../../../api/policy-wave.ts';
+import { directCache } from '../../../test/controllers/direct-cache.ts';
+import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { resources } from '../../ports/kube.ts';
+import { registerFleetMetrics } from '../manager/fleet-metrics.ts';
+import { createMetrics } from '../manager/metrics.ts';
+import { advanceWaves, type WaveMemory } from './waves.ts';
+
+const { etcdclusters, etcdpolicies, etcdquorums } = resources;
+
+const STATES = {
+  ready: { Ready: 'True' },
+  restarting: { Ready: 'False' },
+  degraded: { Ready: 'False', Degraded: 'True' },
+  rejected: { Ready: 'True', Stalled: 'True' },
+  late: { Ready: 'False', Progressing: 'False DeadlineExceeded' },
+  suspended: { Ready: 'False', Progressing: 'False ClusterSuspended' },
+  unconfirmed: { Ready: 'True', Synced: 'Unknown' },
+};
+
+/** The clusters `a` to `e` are ready and wait for a change of the policy `gold`, which updates two at a time. */
+const setup = async (t: TestContext) => {
+  const clock = fakeClock();
+  const fake = await startFakeKube();
+  t.after(() => fake.close());
+  const report = (name: string, state: keyof typeof STATES, waiting?: 'waiting'): void => {
+    const conditions = Object.entries({ Synced: 'True', ...STATES[state] }).map(([type, value]) => {
+      const [status = '', reason = 'Any'] = value.split(' ');
+      return { type, status, reason, lastTransitionTime: '2030-01-01T00:00:00Z' };
+    });
+    const policy = waiting ? { waiting: { gold: 'resources' } } : {};
+    fake.state.put(etcdclusters, {
+      metadata: { name, namespace: 'default' },
+      spec: { version: '3.6.16' },
+      status: { policy, conditions },
+    });
+  };
+  for (const name of 'abcde') {
+    fake.state.put(etcdquorums, {
+      metadata: { name, namespace: 'default' },
+      spec: { replicas: 3, version: '3.6.16', medium: '' },
+    });
+    report(name, 'ready', 'waiting');
+  }
+  fake.state.put(etcdpolicies, {
+    metadata: { name: 'gold' },
+    spec: { mode: 'Enforce', order: 0, existing: 'Change', rollout: { maxConcurrent: 2 } },
+  });
+  const caches = {
+    policies: directCache(fake, etcdpolicies),
+    claims: directCache(fake, etcdclusters),
+    quorums: directCache(fake, etcdquorums),
+  };
+  const log = { debug() {}, info() {}, warn() {}, error() {} };
+  const ctx = { kube: fake.kube, clock, log, caches, isManaged: () => true };
+  const { registry } = createMetrics();
+  registerFleetMetrics(registry, caches);
+  let memory: WaveMemory = new Map();
+  return {
+    fake,
+    report,
+    /** The names in the wave after a round now and another one `seconds` later. */
+    waveAfter: async (seconds: number): Promise<string> => {
+      memory = await advanceWaves(ctx, memory, t.signal);
+      await clock.advance(seconds * 1_000);
+      memory = await advanceWaves(ctx, memory, t.signal);
+      return caches.quorums
+        .list()
+        .filter((quorum) => readPolicyWaves(quorum).has('gold'))
+        .map(({ metadata }) => metadata.name)
+        .sort()
+        .join('');
+    },
+    restart: () => {
+      memory = new Map();
+    },
+    edit: (spec: object) => fake.kube.mergePatch({ resource: etcdpolicies, name: 'gold' }, { spec }),
+    stoppedBy: () => fake.state.get(etcdpolicies, { name: 'gold' })?.status?.rolloutStoppedBy,
+    metric: () => registry.getSingleMetricAsString('etcd_operator_policy_rollout_stopped'),
+  };
+};
+
+test('a cluster makes room for the next only after it has the change and has stayed ready', async (t) => {
+  const { fake, report, waveAfter, restart } = await setup(t);
+  assert.equal(await waveAfter(600), 'ab');
+  report('a', 'ready');
+  report('b', 'unconfirmed');
+  assert.equal(await waveAfter(29), 'ab');
+  report('a', 'restarting');
+  assert.equal(await waveAfter(60), 'ab');
+  report('a', 'ready');
+  assert.equal(await waveAfter(29), 'ab');
+  restart();
+  assert.equal(await waveAfter(29), 'ab');
+  assert.equal(await waveAfter(1), 'bc');
+  for (const name of 'bcde') report(name, 'ready');
+  assert.equal(await waveAfter(30), '');
+  assert.deepEqual(
+    fake
+      .writes()
+      .map(({ name }) => name)
+      .sort(),
+    [...'aabbcc'],
+  );
+});
+
+for (const failure of ['degraded', 'rejected', 'late'] as const) {
+  test(`the rollout stops while an updated cluster is ${failure}, and continues when it has recovered`, async (t) => {
+    const { report, waveAfter, stoppedBy, metric } = await setup(t);
+    await waveAfter(0);
+    report('a', failure);
+    report('b', 'ready');
+    assert.deepEqual([await waveAfter(600), stoppedBy()], ['a', ['default/a']]);
+    assert.match(await metric(), /\{policy="gold"\} 1/);
+    report('a', 'ready');
+    assert.deepEqual([await waveAfter(30), stoppedBy()], ['cd', undefined]);
+    assert.doesNotMatch(await metric(), /gold/);
+  });
+}
+
+test('a tolerated failure takes no place in the wave, but still gets corrections', async (t) => {
+  const { report, waveAfter, edit } = await setup(t);
+  await waveAfter(0);
+  report('a', 'degraded');
+  await edit({ rollout: { maxFailed: 1 } });
+  assert.equal(await waveAfter(0), 'abc');
+});
+
+test('clusters that were unhealthy before go last, are limited too, and stop nothing', async (t) => {
+  const { report, waveAfter, stoppedBy } = await setup(t);
+  for (const name of 'acd') report(name, 'degraded', 'waiting');
+  report('b', 'suspended', 'waiting');
+  assert.equal(await waveAfter(0), 'e');
+  report('e', 'ready');
+  assert.equal(await waveAfter(30), 'ab');
+  report('a', 'degraded');
+  report('b', 'suspended');
+  assert.deepEqual([await waveAfter(600), stoppedBy()], ['ac', undefined]);
+  report('e', 'ready', 'waiting');
+  assert.equal(await waveAfter(0), 'ace');
+});
+
+test('maxConcurrent: 0 pauses a rollout, and existing: Keep ends it', async (t) => {
+  const { report, waveAfter, edit, stoppedBy } = await setup(t);
+  await waveAfter(0);
+  await edit({ rollout: { maxConcurrent: 0 } });
+  report('a', 'ready');
+  assert.equal(await waveAfter(30), 'b');
+  report('b', 'degraded');
+  await waveAfter(0);
+  await edit({ existing: 'Keep' });
+  assert.deepEqual([await waveAfter(0), stoppedBy()], ['', undefined]);
+});
