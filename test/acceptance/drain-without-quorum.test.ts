@@ -1,0 +1,113 @@
+/** Drains nodes while members are not ready, with and without quorum. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LABELS } from '../../api/names.ts';
+import type { Faults, NodeName } from '../cluster/cluster.ts';
+import { etcdCluster, inMemory, OLDER_VERSION, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { assertSingleCluster } from '../e2e/identity.ts';
+import { allKinds, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { withoutRuntime } from '../e2e/runtime.ts';
+
+const NODES: readonly NodeName[] = ['n1', 'n2', 'n3'];
+const WAIT = { deadlineMs: 120_000 };
+const REFUSED = /would violate the pod's disruption budget/;
+
+/** Creates a cluster with one member on each node. */
+const create = (ns: TestNamespace, name: string, spec: object = {}): Promise<unknown> => {
+  const apart = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { [LABELS.cluster]: name } } };
+  const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } };
+  return ns.apply(etcdCluster(name, { affinity, podMetadata: { labels: { test: ns.namespace } }, ...spec }));
+};
+
+/** Drains only this test's Pods from the node, and uncordons it again. */
+const drain = async (ns: TestNamespace, node: string, seconds: number): Promise<void> => {
+  const options = ['--delete-emptydir-data', `--pod-selector=test=${ns.namespace}`, `--timeout=${seconds}s`];
+  try {
+    await ns.kubectl(['drain', node, ...options], { timeoutMs: WAIT.deadlineMs });
+  } finally {
+    await ns.kubectl(['uncordon', node]);
+  }
+};
+
+/** Cuts these nodes off from the other nodes, but not from the API server. */
+const partition = async (ns: TestNamespace, ...nodes: readonly NodeName[]): Promise<AsyncDisposable> => {
+  const faults: Faults | undefined = ns.cluster.faults;
+  assert.ok(faults, 'fault injection requires the local cluster; unset KUBECONFIG');
+  for (const node of nodes) for (const other of NODES) if (other !== node) await faults.cutLink(node, other);
+  return { [Symbol.asyncDispose]: () => faults.healAll() };
+};
+
+const waitForHealthy = (ns: TestNamespace, name: string, count: number): Promise<void> =>
+  eventually(
+    `the budget of ${name} counts ${count} ready members`,
+    async () => {
+      assert.equal((await ns.get(allKinds.poddisruptionbudgets, name))?.status?.currentHealthy, count);
+    },
+    WAIT,
+  );
+
+const assertDrainsRefused = async (ns: TestNamespace): Promise<void> => {
+  const before = uidsOf(await ns.list(allKinds.pods));
+  for (const node of NODES) await assert.rejects(drain(ns, node, 3), REFUSED);
+  const pods = await ns.list(allKinds.pods);
+  assert.deepEqual(uidsOf(pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)), before);
+};
+
+test(
+  'without quorum and without the controller, a drain evicts nothing unless an administrator overrides the budget',
+  inNamespace('drain-no-quorum', async (ns) => {
+    const clusters = { disk: {}, older: { version: OLDER_VERSION }, memory: { storage: inMemory } };
+    const names = Object.keys(clusters);
+    for (const [name, spec] of Object.entries(clusters)) await create(ns, name, spec);
+    for (const name of names) await ready(ns, name, WAIT);
+    const before = await assertSingleCluster(ns, 'disk', 3);
+    await withoutRuntime(ns.cluster, async () => {
+      await using _ = await partition(ns, ...NODES);
+      for (const name of names) await waitForHealthy(ns, name, 0);
+      await assertDrainsRefused(ns);
+      await ns.kubectl(['delete', 'pod', '-l', LABELS.cluster, '--field-selector=spec.nodeName=n3'], {
+        timeoutMs: WAIT.deadlineMs,
+      });
+      await drain(ns, 'n3', 90);
+      for (const name of names) assert.equal((await podsOf(ns, name)).length, 2);
+    });
+    for (const name of names) await waitForHealthy(ns, name, 3);
+    await ready(ns, 'disk', WAIT);
+    assert.deepEqual(await assertSingleCluster(ns, 'disk', 3), before);
+  }),
+);
+
+test(
+  'the broken member of a cluster with quorum can be evicted, but no other',
+  inNamespace('drain-one-broken', async (ns) => {
+    await create(ns, 'demo');
+    await ready(ns, 'demo', WAIT);
+    await withoutRuntime(ns.cluster, async () => {
+      await using _ = await partition(ns, 'n3');
+      await waitForHealthy(ns, 'demo', 2);
+      await assert.rejects(drain(ns, 'n2', 3), REFUSED);
+      await drain(ns, 'n3', 90);
+      assert.equal((await podsOf(ns, 'demo')).length, 2);
+    });
+  }),
+);
+
+test(
+  'a cluster that never bootstrapped blocks no drain',
+  inNamespace('drain-unformed', async (ns) => {
+    await create(ns, 'demo', { nodeSelector: { 'kubernetes.io/hostname': 'n3' } });
+    // Kubernetes ignores budgets for pending Pods.
+    const uid = await eventually(
+      'the only member with a node runs',
+      async () => {
+        const running = (await podsOf(ns, 'demo')).find(({ status }) => status?.phase === 'Running');
+        assert.ok(running);
+        return running.metadata.uid;
+      },
+      WAIT,
+    );
+    await drain(ns, 'n3', 90);
+    assert.ok(!uidsOf(await podsOf(ns, 'demo')).includes(uid));
+  }),
+);
