@@ -2,6 +2,377 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: etcd-operator-policy-managed-label
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - etcdsnapshots
+          - etcdsnapshotschedules
+    objectSelector:
+      matchExpressions:
+        - key: app.kubernetes.io/managed-by
+          operator: In
+          values:
+            - etcd-operator
+  matchConditions:
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  validations:
+    - expression: (oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) ||
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: you need permission to create Pods to set spec.destination of an object labelled
+        app.kubernetes.io/managed-by=etcd-operator; change spec.backup of the EtcdCluster or, if this object is your own, remove
+        the label first
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-managed-label
+spec:
+  policyName: etcd-operator-policy-managed-label
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-policy-etcdclusters-enforce-managed
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - etcdclusters
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Enforce'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: versions
+      expression: "has(variables.limits.versions) ? ([variables.now.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+        variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
+        ')') : []"
+    - name: replicas
+      expression: "has(variables.limits.replicas) ? ([variables.now.?replicas].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?replicas].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, !variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.replicas '
+        + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storageSize
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
+        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
+        []"
+    - name: memory
+      expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
+        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
+        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
+        []"
+    - name: cpu
+      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
+        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
+        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
+        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
+        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+    - name: storageClasses
+      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
+        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
+        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: imageRepositories
+      expression: "has(variables.limits.imageRepositories) ? ([variables.now.?image.?repository].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
+        ([variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
+        !variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.image.repository ' + value +
+        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: priorityClasses
+      expression: "has(variables.limits.priorityClasses) ? ([variables.now.?priorityClassName].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
+        ([variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
+        !variables.limits.priorityClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.priorityClassName ' + value +
+        ' (allowed: ' + (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: tolerations
+      expression: "has(variables.limits.tolerations) ? (variables.now.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
+        '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
+        '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
+        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: nodeLabels
+      expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
+        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
+        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
+        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
+        text != '')).filter(value, !(value in (variables.was.?nodeSelector.orValue({}).map(key, key) +
+        variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
+        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
+        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
+        text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
+        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
+        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
+    - name: affinityNamespaces
+      expression: "has(variables.limits.affinityNamespaces) ?
+        (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        (variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
+        !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
+        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
+    - name: metadata
+      expression: "has(variables.limits.metadata) ? (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in
+        (variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
+        variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
+        variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
+        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)))).filter(value, !variables.limits.metadata.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: ' +
+        (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: issuers
+      expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
+        variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
+        variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
+        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
+        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
+        issuer.name)).filter(value, !(value in ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
+        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
+        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
+        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
+        issuer.name)))).filter(value, !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer
+        ' + value + ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: certificateNames
+      expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
+        string(name)) + variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
+        (variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        variables.was.?externalService.?names.orValue([]).map(name, string(name))))).filter(value,
+        !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager or
+        spec.externalService name ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
+        variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
+    - name: serviceTypes
+      expression: "has(variables.limits.serviceTypes) ? ([variables.now.?externalService.?type].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
+        ([variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
+        !variables.limits.serviceTypes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService.type ' +
+        value + ' (allowed: ' + (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAnnotations
+      expression: "has(variables.limits.serviceAnnotations) ? (variables.now.?externalService.?annotations.orValue({}).map(key,
+        key)).filter(value, !(value in (variables.was.?externalService.?annotations.orValue({}).map(key, key)))).filter(value,
+        !variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService annotation '
+        + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
+        variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
+    - name: secrets
+      expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
+        variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
+        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
+        variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
+        variables.was.?auth.?rootCredentialsSecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeEndpoints
+      expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).filter(store, has(store.s3) &&
+        true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
+    - name: storeIdentities
+      expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).filter(store, has(store.s3) && true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' :
+        has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).filter(store, has(store.s3) &&
+        true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' :
+        'Node')))).filter(value, !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' +
+        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
+        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: allowUsers
+      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
+        (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
+        (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+    - name: problems
+      expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
+        variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
+        variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
+        + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
+        variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
+        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdclusters-enforce-managed
+spec:
+  policyName: etcd-operator-policy-etcdclusters-enforce-managed
+  validationActions:
+    - Deny
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: etcd-operator-policy-etcdclusters-enforce
 spec:
   failurePolicy: Fail
@@ -16,7 +387,6 @@ spec:
           - "*"
         operations:
           - CREATE
-          - UPDATE
         resources:
           - etcdclusters
   matchConditions:
@@ -331,7 +701,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: etcd-operator-policy-etcdclusters-audit
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   paramKind:
     apiVersion: etcd-operator.cozystack.io/v1alpha2
     kind: EtcdPolicy
@@ -729,7 +1099,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: etcd-operator-policy-etcdclusters-scale-audit
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   paramKind:
     apiVersion: etcd-operator.cozystack.io/v1alpha2
     kind: EtcdPolicy
@@ -798,6 +1168,119 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: etcd-operator-policy-etcdsnapshots-enforce-managed
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - etcdsnapshots
+    objectSelector:
+      matchExpressions:
+        - key: app.kubernetes.io/managed-by
+          operator: In
+          values:
+            - etcd-operator
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Enforce'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: secrets
+      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
+        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeEndpoints
+      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
+        : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
+        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).filter(store, has(store.s3) &&
+        true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
+    - name: storeIdentities
+      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
+        [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
+        has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' :
+        'Node')).filter(value, !(value in ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] :
+        []).filter(store, has(store.s3) && true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' :
+        has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
+        !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
+        [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)).filter(value, !(value in ((variables.was.?destination.hasValue() ?
+        [variables.was.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: problems
+      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
+        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdsnapshots-enforce-managed
+spec:
+  policyName: etcd-operator-policy-etcdsnapshots-enforce-managed
+  validationActions:
+    - Deny
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: etcd-operator-policy-etcdsnapshots-enforce
 spec:
   failurePolicy: Fail
@@ -812,9 +1295,14 @@ spec:
           - "*"
         operations:
           - CREATE
-          - UPDATE
         resources:
           - etcdsnapshots
+    objectSelector:
+      matchExpressions:
+        - key: app.kubernetes.io/managed-by
+          operator: NotIn
+          values:
+            - etcd-operator
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'
@@ -908,7 +1396,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: etcd-operator-policy-etcdsnapshots-audit
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   paramKind:
     apiVersion: etcd-operator.cozystack.io/v1alpha2
     kind: EtcdPolicy
@@ -1015,6 +1503,120 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: etcd-operator-policy-etcdsnapshotschedules-enforce-managed
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - etcdsnapshotschedules
+    objectSelector:
+      matchExpressions:
+        - key: app.kubernetes.io/managed-by
+          operator: In
+          values:
+            - etcd-operator
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Enforce'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: secrets
+      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
+        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeEndpoints
+      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
+        : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
+        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).filter(store, has(store.s3) &&
+        true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
+    - name: storeIdentities
+      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
+        [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
+        has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' :
+        'Node')).filter(value, !(value in ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] :
+        []).filter(store, has(store.s3) && true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' :
+        has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
+        !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
+        [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)).filter(value, !(value in ((variables.was.?destination.hasValue() ?
+        [variables.was.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
+        store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: problems
+      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
+        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdsnapshotschedules-enforce-managed
+spec:
+  policyName: etcd-operator-policy-etcdsnapshotschedules-enforce-managed
+  validationActions:
+    - Deny
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: etcd-operator-policy-etcdsnapshotschedules-enforce
 spec:
   failurePolicy: Fail
@@ -1032,6 +1634,12 @@ spec:
           - UPDATE
         resources:
           - etcdsnapshotschedules
+    objectSelector:
+      matchExpressions:
+        - key: app.kubernetes.io/managed-by
+          operator: NotIn
+          values:
+            - etcd-operator
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'
@@ -1125,7 +1733,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: etcd-operator-policy-etcdsnapshotschedules-audit
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   paramKind:
     apiVersion: etcd-operator.cozystack.io/v1alpha2
     kind: EtcdPolicy
@@ -1246,7 +1854,6 @@ spec:
           - "*"
         operations:
           - CREATE
-          - UPDATE
         resources:
           - etcdrestores
   matchConditions:
@@ -1341,7 +1948,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: etcd-operator-policy-etcdrestores-audit
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   paramKind:
     apiVersion: etcd-operator.cozystack.io/v1alpha2
     kind: EtcdPolicy

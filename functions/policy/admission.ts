@@ -1,10 +1,14 @@
 /**
- * Generates deploy/policy/admission.gen.yaml. Each kind that EtcdPolicies limit gets one ValidatingAdmissionPolicy that
- * denies (Enforce mode) and one that warns (Audit mode). The API server evaluates them with each EtcdPolicy as the
+ * Generates deploy/policy/admission.gen.yaml. Each kind that EtcdPolicies limit gets ValidatingAdmissionPolicies that
+ * deny (Enforce mode) and one that warns (Audit mode). The API server evaluates them with each EtcdPolicy as the
  * parameter, so a new policy takes effect almost immediately and no webhook is needed.
+ *
+ * A restarted API server may not know the EtcdPolicy kind for 30 seconds. It then applies `failurePolicy` to every
+ * request in `matchConstraints`, without looking at `matchConditions` or at the binding's actions. A policy that fails
+ * closed must therefore not match what the operator writes. See docs/design/tenancy.md#api-server-restarts.
  */
 import { GROUP, VERSION } from '../../api/names.ts';
-import { LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
+import { LIMITED_KINDS, LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
 import { selectorExpression } from './match.ts';
 
 const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
@@ -26,6 +30,37 @@ export const OPERATOR_ACCOUNTS = [
   'system:serviceaccount:crossplane-system:crossplane',
   'system:serviceaccount:etcd-operator-system:etcd-operator-runtime',
 ];
+
+const BY_A_USER = {
+  name: 'by-a-user',
+  expression: `!(request.userInfo.username in ${JSON.stringify(OPERATOR_ACCOUNTS)})`,
+};
+
+type Requests = { readonly operations: readonly ('CREATE' | 'UPDATE')[]; readonly objectSelector?: object };
+
+const WRITES: Requests = { operations: ['CREATE', 'UPDATE'] };
+const CREATES: Requests = { operations: ['CREATE'] };
+
+/** The label of the EtcdSnapshots and EtcdSnapshotSchedules that the operator creates. */
+const MANAGED_BY = { key: 'app.kubernetes.io/managed-by', value: 'etcd-operator' };
+
+const byLabel = (operator: 'In' | 'NotIn', requests: Requests): Requests => ({
+  ...requests,
+  objectSelector: { matchExpressions: [{ key: MANAGED_BY.key, operator, values: [MANAGED_BY.value] }] },
+});
+
+/**
+ * Divides the requests that can violate a limit. Only users send those in `users`, which fail closed. The operator also
+ * sends those in `managed`, which fail open and so need a second check: the function for an EtcdCluster, and
+ * {@link labelGuard} for the others. The specs of EtcdSnapshots and EtcdRestores are immutable.
+ */
+const REQUESTS: { readonly [Kind in LimitedKind]: { readonly users: Requests; readonly managed?: Requests } } = {
+  EtcdCluster: { users: CREATES, managed: { operations: ['UPDATE'] } },
+  Scale: { users: WRITES },
+  EtcdSnapshot: { users: byLabel('NotIn', CREATES), managed: byLabel('In', CREATES) },
+  EtcdSnapshotSchedule: { users: byLabel('NotIn', WRITES), managed: byLabel('In', WRITES) },
+  EtcdRestore: { users: CREATES },
+};
 
 const NAMES = {
   now: 'variables.now',
@@ -50,26 +85,45 @@ const variables = (kind: LimitedKind): object[] => {
   ];
 };
 
-/** The name of the ValidatingAdmissionPolicy and of its binding. */
-const policyName = (kind: LimitedKind, mode: string): string =>
-  `etcd-operator-policy-${RESOURCES[kind].replace('/', '-')}-${mode.toLowerCase()}`;
+type Mode = 'Enforce' | 'Audit';
 
-const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
-  apiVersion: 'admissionregistration.k8s.io/v1',
-  kind: 'ValidatingAdmissionPolicy',
-  metadata: { name: policyName(kind, mode) },
-  spec: {
-    failurePolicy: 'Fail',
-    paramKind: { apiVersion: `${GROUP}/${VERSION}`, kind: 'EtcdPolicy' },
-    matchConstraints: {
-      resourceRules: [
-        { apiGroups: [GROUP], apiVersions: ['*'], operations: ['CREATE', 'UPDATE'], resources: [RESOURCES[kind]] },
-      ],
+const matchConstraints = (kinds: readonly LimitedKind[], { operations, ...selector }: Requests): object => ({
+  resourceRules: [
+    { apiGroups: [GROUP], apiVersions: ['*'], operations, resources: kinds.map((kind) => RESOURCES[kind]) },
+  ],
+  ...selector,
+});
+
+const policyAndBinding = (suffix: string, policy: object, binding: object): object[] => {
+  const apiVersion = 'admissionregistration.k8s.io/v1';
+  const name = `etcd-operator-policy-${suffix}`;
+  return [
+    { apiVersion, kind: 'ValidatingAdmissionPolicy', metadata: { name }, spec: policy },
+    {
+      apiVersion,
+      kind: 'ValidatingAdmissionPolicyBinding',
+      metadata: { name },
+      spec: { policyName: name, ...binding },
     },
-    matchConditions: [
-      { name: 'mode', expression: `params.spec.mode == '${mode}'` },
-      { name: 'by-a-user', expression: `!(request.userInfo.username in ${JSON.stringify(OPERATOR_ACCOUNTS)})` },
-    ],
+  ];
+};
+
+const message = (mode: Mode): string =>
+  `'EtcdPolicy ' + params.metadata.name + '${mode === 'Enforce' ? ' does not allow: ' : ' would not allow in mode Enforce: '}' + variables.problems.join('; ')`;
+
+const VARIANTS = {
+  enforce: { mode: 'Enforce', failurePolicy: 'Fail' },
+  'enforce-managed': { mode: 'Enforce', failurePolicy: 'Ignore' },
+  audit: { mode: 'Audit', failurePolicy: 'Ignore' },
+} as const;
+
+const limitPolicy = (kind: LimitedKind, variant: keyof typeof VARIANTS, requests: Requests): object[] => {
+  const { mode, failurePolicy } = VARIANTS[variant];
+  const policy = {
+    failurePolicy,
+    paramKind: { apiVersion: `${GROUP}/${VERSION}`, kind: 'EtcdPolicy' },
+    matchConstraints: matchConstraints([kind], requests),
+    matchConditions: [{ name: 'mode', expression: `params.spec.mode == '${mode}'` }, BY_A_USER],
     variables: variables(kind),
     validations: [
       {
@@ -79,24 +133,48 @@ const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
         messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,
       },
     ],
-  },
-});
-
-const message = (mode: 'Enforce' | 'Audit'): string =>
-  `'EtcdPolicy ' + params.metadata.name + '${mode === 'Enforce' ? ' does not allow: ' : ' would not allow in mode Enforce: '}' + variables.problems.join('; ')`;
-
-const binding = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
-  apiVersion: 'admissionregistration.k8s.io/v1',
-  kind: 'ValidatingAdmissionPolicyBinding',
-  metadata: { name: policyName(kind, mode) },
-  spec: {
-    policyName: policyName(kind, mode),
+  };
+  return policyAndBinding(`${RESOURCES[kind].replace('/', '-')}-${variant}`, policy, {
     validationActions: mode === 'Enforce' ? ['Deny'] : ['Warn', 'Audit'],
     paramRef: { selector: {}, parameterNotFoundAction: 'Allow' },
-  },
-});
+  });
+};
 
-export const admissionPolicies = (): object[] =>
-  (Object.keys(RESOURCES) as LimitedKind[]).flatMap((kind) =>
-    (['Enforce', 'Audit'] as const).flatMap((mode) => [policy(kind, mode), binding(kind, mode)]),
+/**
+ * Keeps tenants from choosing a store under the operator's label. It has no parameter, so a restart does not affect it.
+ * Backup tools must be able to restore such objects, and whoever can create Pods can use any Secret or store anyway.
+ */
+const labelGuard = (): object[] =>
+  policyAndBinding(
+    'managed-label',
+    {
+      failurePolicy: 'Fail',
+      matchConstraints: matchConstraints(['EtcdSnapshot', 'EtcdSnapshotSchedule'], byLabel('In', WRITES)),
+      matchConditions: [BY_A_USER],
+      validations: [
+        {
+          expression:
+            '(oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) || ' +
+            "authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()",
+          reason: 'Forbidden',
+          message:
+            `you need permission to create Pods to set spec.destination of an object labelled ${MANAGED_BY.key}=${MANAGED_BY.value}; ` +
+            'change spec.backup of the EtcdCluster or, if this object is your own, remove the label first',
+        },
+      ],
+    },
+    { validationActions: ['Deny'] },
   );
+
+export const admissionPolicies = (): object[] => [
+  ...labelGuard(),
+  ...LIMITED_KINDS.flatMap((kind) => {
+    const { users, managed } = REQUESTS[kind];
+    return [
+      // First, so that an upgrade covers these requests before it removes them from the next policy.
+      ...(managed === undefined ? [] : limitPolicy(kind, 'enforce-managed', managed)),
+      ...limitPolicy(kind, 'enforce', users),
+      ...limitPolicy(kind, 'audit', WRITES),
+    ];
+  }),
+];

@@ -9,8 +9,9 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parse } from 'yaml';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { API_VERSION } from '../../api/names.ts';
+import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
+import { evaluatePolicies } from '../../functions/policy/decide.ts';
 import { allLimits, guide, guidePolicies, readExamplePolicies } from '../../functions/policy/guide.fixture.ts';
 import { LIMITS, type LimitedKind, type LimitName } from '../../functions/policy/limits.ts';
 import { policy } from '../../functions/policy/policy.fixture.ts';
@@ -19,6 +20,7 @@ import { randomFrom } from '../random.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 import { FIELDS, SETTINGS, store } from './policy-values.ts';
+import { waitForRejection, waitUntilCompiled } from './policy-waits.ts';
 
 const root = join(import.meta.dirname, '../..');
 const POLICIES = `/apis/${API_VERSION}/etcdpolicies`;
@@ -62,48 +64,11 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   }
 };
 
-/**
- * Retries until the API server rejects the request. A new namespace label and the policy for `scale` take a moment to
- * take effect.
- */
-const waitForRejection = async (request: () => Promise<ApiResponse>): Promise<ApiResponse> => {
-  const deadline = performance.now() + 60_000;
-  for (;;) {
-    const response = await request();
-    if (response.code === 403) return response;
-    assert.ok(
-      performance.now() < deadline,
-      `the tenant policy rejects the request: ${response.code} ${response.body.message}`,
-    );
-    await pause(20);
-  }
-};
-
-/**
- * Waits until the API server has compiled every admission policy, without making it evaluate one of them: 1.30.3 can
- * crash with "concurrent map read and map write" if it evaluates a policy with variables while it compiles another.
- */
-const waitUntilCompiled = async (): Promise<void> => {
-  const group = '/apis/admissionregistration.k8s.io/v1';
-  const metadata = { name: 'compiled-last' };
-  const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['podtemplates'] };
-  await server.request('POST', `${group}/validatingadmissionpolicies`, {
-    metadata,
-    spec: { matchConstraints: { resourceRules: [rule] }, validations: [{ expression: 'false', reason: 'Forbidden' }] },
-  });
-  await server.request('POST', `${group}/validatingadmissionpolicybindings`, {
-    metadata,
-    spec: { policyName: metadata.name, validationActions: ['Deny'] },
-  });
-  const probe = { metadata, template: { spec: { containers: [{ name: 'probe', image: 'probe' }] } } };
-  await waitForRejection(() => server.request('POST', '/api/v1/namespaces/default/podtemplates?dryRun=All', probe));
-};
-
 before(async () => {
   server = await startApiServer();
   await server.define(...(await definitions(root)));
   await server.kubectl('apply', '-f', join(root, 'deploy/policy/admission.gen.yaml'));
-  await waitUntilCompiled();
+  await waitUntilCompiled(server);
 });
 after(async () => {
   await server[Symbol.asyncDispose]();
@@ -226,6 +191,17 @@ describe('the function and the API server agree', () => {
         if (possible.code === 200) {
           const response = await server.request('PUT', `${path}?dryRun=All`, changed, USER);
           await compare(limits, 'EtcdCluster', possible.body.spec, was, response);
+          // Updates fail open after a restart of the API server, so the function must keep the same ones from taking effect.
+          const { spec, refusal } = evaluatePolicies({
+            claim: possible.body.spec,
+            accepted: { claim: was, given: [] },
+            policies: [policy('random', { limits })],
+            namespace: 'default',
+            namespaceLabels: {},
+            exists: true,
+          });
+          assert.equal(refusal?.reason, response.code === 403 ? 'PolicyRefused' : undefined);
+          if (refusal !== undefined) assert.deepEqual(spec, was);
         }
         const replicas = pick([0, 1, 3, 5]);
         const scaled = await server.request('PATCH', `${path}/scale?dryRun=All`, { spec: { replicas } }, USER);
@@ -264,8 +240,10 @@ describe('the function and the API server agree', () => {
         ],
         ['EtcdRestore', 'etcdrestores', { clusterRef, source, clusterID: 'abc', acceptDataLoss: true }],
       ] as const) {
-        const object = { apiVersion: API_VERSION, kind, metadata: { name: `x${++counter}` }, spec };
-        await compare(limits, kind, spec, {}, await dryRunCreate(object, plural));
+        for (const labels of [{}, clusterLabels('demo')]) {
+          const object = { apiVersion: API_VERSION, kind, metadata: { name: `x${++counter}`, labels }, spec };
+          await compare(limits, kind, spec, {}, await dryRunCreate(object, plural));
+        }
       }
     }
   });
