@@ -140,6 +140,16 @@ export const builds = {
     graph: { name: 'flux-status', modules: [`github.com/fluxcd/pkg/runtime@v${versions.fluxRuntime}`] },
     programs: { 'flux-status': './flux-status' },
   },
+  linearizable: {
+    name: 'linearizable',
+    version: versions.porcupine,
+    graph: {
+      name: 'linearizable',
+      modules: [`github.com/anishathalye/porcupine@v${versions.porcupine}`],
+      goSum: 'go/linearizable/go.sum',
+    },
+    programs: { linearizable: './linearizable' },
+  },
   argocd: {
     name: 'argocd',
     version: versions.argocd,

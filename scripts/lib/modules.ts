@@ -1,7 +1,7 @@
 /** Creates the Go modules in which the cluster's binaries are built. */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { cacheDirectory } from './cache.ts';
@@ -17,6 +17,8 @@ export type ModuleGraph = {
   readonly kubernetes?: string;
   /** The arguments of `go get`, as `module@version`. */
   readonly modules: readonly string[];
+  /** A go.sum, relative to this directory, against which Go verifies the modules. */
+  readonly goSum?: string;
   /** A `module@version` whose `replace` directives are copied, because Go ignores those of a dependency. */
   readonly replacedAsIn?: string;
   /** The Go toolchain to download, such as `go1.27.3`, if the modules need a newer one than `minimumGo`. */
@@ -54,6 +56,7 @@ export async function ensureModule(graph: ModuleGraph): Promise<Go> {
     await mkdir(scratch, { recursive: true });
     const go = goIn(scratch, graph);
     await writeFile(join(scratch, 'go.mod'), await moduleFile(graph, go));
+    if (graph.goSum !== undefined) await copyFile(join(import.meta.dirname, graph.goSum), join(scratch, 'go.sum'));
     if (graph.modules.length > 0) await go(['get', ...graph.modules], 1_200_000);
     await rm(directory, { recursive: true, force: true });
     await rename(scratch, directory);

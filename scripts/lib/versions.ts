@@ -18,6 +18,7 @@ export const versions = {
   argocd: '3.6.1',
   /** `github.com/fluxcd/pkg/runtime`, which Flux uses to evaluate object health. Later versions need a newer Go. */
   fluxRuntime: '0.117.0',
+  porcupine: '1.3.1',
 } as const;
 
 /** The oldest supported version of Kubernetes. The schema and chart tests also run against its API server. */

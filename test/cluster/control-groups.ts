@@ -91,9 +91,12 @@ async function removeTree(directory: string): Promise<void> {
 }
 
 /** Returns the host PIDs of all processes in the cluster's cgroups. */
-export async function processesInGroups(): Promise<number[]> {
+export async function processesInGroups(only?: 'containers'): Promise<number[]> {
   const found = new Set<number>();
-  for (const root of await hierarchies()) {
+  const all = await hierarchies();
+  // With cgroup v1, each hierarchy lists every container, and reading all of them takes seconds on a busy machine.
+  const one = only === undefined ? undefined : all.find((root) => root.endsWith('/pids'));
+  for (const root of one === undefined ? all : [one]) {
     const top = join(root, controlGroup);
     let directories: string[];
     try {

@@ -65,7 +65,7 @@ export const TEST_NAMESPACE_LABEL = 'etcd-operator-e2e';
 /** A custom prefix lets a controller started with `--clusters` manage only these tests. */
 const namespacePrefix = process.env.ETCD_OPERATOR_E2E_PREFIX ?? 'e2e-';
 
-const createNamespace = async (topic: string): Promise<TestNamespace> => {
+export const createNamespace = async (topic: string): Promise<TestNamespace> => {
   const { cluster, kube } = await connected();
   const namespace = `${namespacePrefix}${topic}-${randomBytes(2).toString('hex')}`;
   await kube.create(resources.namespaces, {
@@ -170,7 +170,7 @@ const DIAGNOSTIC_COMMANDS: readonly (readonly string[])[] = [
   ['get', 'events', '--sort-by=.metadata.creationTimestamp'],
 ];
 
-const dumpState = async (ns: TestNamespace): Promise<string> => {
+export const dumpState = async (ns: TestNamespace): Promise<string> => {
   const outputs = await Promise.all(
     DIAGNOSTIC_COMMANDS.map(async (command) => {
       const output = await ns

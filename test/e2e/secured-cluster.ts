@@ -19,6 +19,12 @@ const clients = createCa('clients');
 const peers = createCa('peers');
 const clientCertificate = clientIdentity(clients);
 
+/** A client certificate that authenticates as root without a password, and the CA of the members. */
+export const rootCertificate = (): { ca: string; certificate: string; key: string } => {
+  const { certificate, key } = clientIdentity(clients, { commonName: 'root' });
+  return { ca: clients.certificate, certificate, key };
+};
+
 /** The Secret `root`, which holds the password for all of these clusters. */
 export const rootSecret = (password: string): KubeObject =>
   ({

@@ -1,6 +1,6 @@
 /** Changes the data of a member on the disk of its node, for faults that Kubernetes cannot cause. Works only with the local cluster. */
 import { cp, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { Stored } from '../../runtime/ports/kube.ts';
 import { processesInGroups } from '../cluster/control-groups.ts';
@@ -80,9 +80,11 @@ export const killEtcd = (pod: { readonly name: string }): Promise<void> => signa
  */
 export const killAfter = async <T>(pod: { readonly name: string }, change: () => Promise<T>): Promise<T> => {
   await signalEtcd(pod, 'SIGSTOP');
-  const changed = await change();
-  await killEtcd(pod);
-  return changed;
+  try {
+    return await change();
+  } finally {
+    await killEtcd(pod);
+  }
 };
 
 export const signalEtcd = async (pod: { readonly name: string }, signal: NodeJS.Signals): Promise<void> => {
@@ -93,14 +95,14 @@ export const signalEtcd = async (pod: { readonly name: string }, signal: NodeJS.
 
 /** The process ID of a Pod's program. This machine sees it, because the nodes of the local cluster run on it. */
 export const processOf = async (pod: { readonly name: string }, program = 'etcd'): Promise<number> => {
-  for (const pid of await processesInGroups()) {
+  for (const pid of await processesInGroups('containers')) {
     const cmdline = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-    if (!cmdline.startsWith(`/usr/local/bin/${program}\0`)) continue;
+    if (basename(cmdline.split('\0')[0] ?? '') !== program) continue;
     // In the container's file system, the host name is the name of the Pod.
     const host = await readFile(`/proc/${pid}/root/etc/hostname`, 'utf8').catch(() => '');
     if (host.trim() === pod.name) return pid;
   }
-  throw new Error(`no etcd process of Pod ${pod.name} was found`);
+  throw new Error(`no ${program} process of Pod ${pod.name} was found`);
 };
 
 /** Overwrites both meta pages of an unused database. Without them etcd cannot open it. */

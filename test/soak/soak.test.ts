@@ -45,11 +45,17 @@ describe('a soak', () => {
     assert.match((await run({ sevens, optIn }, 'optIn', '--seed', '15')).output, /== optIn/);
   });
 
+  test('passes its length to a soak that consists of one long case', async () => {
+    const chaos = { ...(soaks.chaos as Soak), run: async () => assert.fail('bad') };
+    const { output } = await run({ chaos }, 'chaos', '--seed', '4', '--minutes', '30');
+    assert.match(output, /chaos --case 'seed 4 \/ 30 minutes'/);
+  });
+
   for (const [name, soak] of Object.entries(soaks)) {
     if (soak.optIn) continue;
     test(`${name} runs a case by name, and starts with the same case for the same seed`, async () => {
       const first = async (): Promise<string | undefined> => {
-        for await (const one of soak.cases(3)) return one;
+        for await (const one of soak.cases(3, 1)) return one;
         return undefined;
       };
       const one = await first();

@@ -8,8 +8,8 @@ export type Soak = {
   readonly what: string;
   /** Needs a real cluster or binaries, so it only runs when named explicitly. */
   readonly optIn?: true;
-  /** The case names, which are deterministic for a seed. The sequence may be infinite. */
-  cases(seed: number): Iterable<string> | AsyncIterable<string>;
+  /** The case names, which are deterministic for a seed. The sequence may be infinite. `minutes` is its share of the time. */
+  cases(seed: number, minutes: number): Iterable<string> | AsyncIterable<string>;
   /** Rejects if the case fails. */
   run(name: string): Promise<void>;
 };
@@ -32,7 +32,7 @@ const runUntil = async (
 ): Promise<SoakResult> => {
   const failures: Failure[] = [];
   let count = 0;
-  for await (const name of cases(seed)) {
+  for await (const name of cases(seed, Math.max(0, Math.round((end - performance.now()) / 60_000)))) {
     count += 1;
     try {
       await play(name);

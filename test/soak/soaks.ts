@@ -17,6 +17,7 @@ import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';
 import { explore, WALK_PROFILES } from '../scenarios/explore.ts';
 import { REAL_PLANNER } from '../scenarios/simulate.ts';
+import { runChaos } from './chaos/run.ts';
 import type { Soak, Soaks } from './soak.ts';
 
 const SEPARATOR = ' / ';
@@ -180,4 +181,18 @@ const kills: Soak = {
   },
 };
 
-export const soaks: Soaks = { days, edits, walks, deaths, model, properties, archive, kills };
+const chaosSoak = (what: string, staleReads: boolean): Soak => ({
+  what,
+  optIn: true,
+  cases: (seed, minutes) => [`seed ${seed}${SEPARATOR}${minutes} minutes`],
+  run: async (name) => {
+    const [seed = Number.NaN, minutes = Number.NaN] = name.split(SEPARATOR).map(numberIn);
+    if (Number.isNaN(seed + minutes)) throw new Error(`no such case: ${name}`);
+    await runChaos({ seed, minutes, staleReads });
+  },
+});
+
+const chaos = chaosSoak('random faults on the local cluster, as in docs/development/chaos-soak.md', false);
+const control = chaosSoak('chaos with serializable reads; passes only if the linearizability check fails', true);
+
+export const soaks: Soaks = { days, edits, walks, deaths, model, properties, archive, kills, chaos, control };

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type Cause, findOutages } from './outages.ts';
+import { fault, passing, put, sample } from './recording.fixture.ts';
+import type { ActionRecord } from './records.ts';
+
+const WHOLE = 'a1* b2 c3';
+const power = fault('power-off', { nodes: ['n1'] });
+const kill = fault('kill-etcd', { pod: 'b', to: 900 });
+const FAULTS: Cause = 'lost majority (faults alone)';
+const OPERATOR: Cause = 'lost majority (operator step contributed)';
+
+/** Writes stop after the first second. Each phase is a sample and its length in seconds. Another leader has a new term. */
+const classify = (actions: ActionRecord[], before: string, ...phases: (readonly [string, number])[]): Cause[] => {
+  const samples = [[before, 1] as const, ...phases]
+    .flatMap(([text, seconds]) => Array<string>(seconds * 2).fill(text))
+    .map((text, index) => sample(index * 500, text, text.indexOf('*')));
+  const run = { ...passing.run, to: samples.length * 500 };
+  return findOutages({ ...passing, run, actions, samples, history: [put(2, 900)] }).map(({ cause }) => cause);
+};
+
+const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
+  'a dead leader': ['leader election', [power], WHOLE, ['a1- b2 c3', 2], ['a1- b2* c3', 1]],
+  'a leadership transfer': ['leader election', [], WHOLE, ['a1 b2* c3', 2]],
+  'two faults': [FAULTS, [power, kill], WHOLE, ['a1- b2- c3', 20], [WHOLE, 5]],
+  'a partition and a kill': [
+    FAULTS,
+    [fault('partition', { nodes: ['n1', 'n2', 'n3'] }), kill],
+    WHOLE,
+    ['a1 b2- c3', 9],
+  ],
+  'a fault and an eviction': [FAULTS, [power, fault('drain', { nodes: ['n2'] })], WHOLE, ['a1- b2e c3', 9]],
+  'a fault during a rollout': [OPERATOR, [power], WHOLE, ['a1- b2x c3', 9]],
+  'a fault after a removal': [OPERATOR, [power], 'a1* b2 c3 d1 e2', ['a1- b2 c3 d1-', 9]],
+  'a majority that the operator stopped': ['unexplained', [], WHOLE, ['a1x b2x c3', 9]],
+  'a healthy cluster during a fault': ['unexplained', [kill], WHOLE, ['a1* b2- c3', 2]],
+  'a member that died by itself': ['unexplained', [power], WHOLE, ['a1- b2- c3', 9]],
+  'a skipped fault': ['unexplained', [power, { ...kill, outcome: 'skipped' }], WHOLE, ['a1- b2- c3', 9]],
+  'members that stay down': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 130]],
+  'an endless election': ['unexplained', [power], WHOLE, ['a1- b2 c3', 20], ['a1- b2* c3', 1]],
+  'a long wait after an election': ['unexplained', [power], WHOLE, ['a1- b2 c3', 1], ['a1- b2* c3', 9]],
+  'a long wait after the majority is back': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 5], [WHOLE, 20]],
+};
+
+describe('a period without writes', () => {
+  for (const [name, [cause, ...input]] of Object.entries(cases)) {
+    test(`with ${name} is classified as ${cause}`, () => assert.deepEqual(classify(...input), [cause]));
+  }
+});

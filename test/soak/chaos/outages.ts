@@ -1,0 +1,84 @@
+/** Finds the periods without writes and classifies each by what the members reported throughout it. */
+import { type Availability, assessSample, type Evidence } from './availability.ts';
+import { isAcknowledgedWrite } from './history.ts';
+import type { Recording, Sample } from './records.ts';
+
+/** The clients' deadline. A shorter gap is latency. */
+export const MIN_OUTAGE_MS = 1_000;
+/** A longer time without a sample is a lack of evidence. */
+const MAX_SAMPLE_GAP_MS = 3_000;
+/** Peers have to time out their old connections and resolve each other again before they can vote. */
+const MAX_ELECTION_MS = 15_000;
+/** How long clients may need once there is a leader. After a lost majority, the Pods must also become endpoints again. */
+const MAX_RECONNECT_MS = { election: 3_000, lostMajority: 10_000 };
+/** Samples are requests too, so one that is slow during an election can look like a lost majority. */
+const MAX_UNKNOWN_MS = 1_000;
+
+type Period = { readonly from: number; readonly to: number };
+export type Phase = Period & { readonly state: Availability; readonly sample: Sample };
+export type Cause =
+  | 'lost majority (faults alone)'
+  | 'lost majority (operator step contributed)'
+  | 'leader election'
+  | 'unexplained';
+export type Outage = Period & { readonly cause: Cause; readonly phases: readonly Phase[] };
+
+const findGaps = (times: readonly number[], { from, to }: Period, minMs: number): Period[] =>
+  [...times.filter((at) => at > from && at < to).sort((a, b) => a - b), to]
+    .map((at, index, all) => ({ from: all[index - 1] ?? from, to: at }))
+    .filter((gap) => gap.to - gap.from > minMs);
+
+const splitIntoPhases = ({ from, to }: Period, evidence: Evidence): Phase[] =>
+  evidence.samples
+    .filter(({ at }) => at >= from && at <= to)
+    .map((sample) => ({ sample, state: assessSample(sample, evidence) }))
+    .filter(({ state }, index, all) => state !== all[index - 1]?.state)
+    .map((phase, index, all) => ({ ...phase, from: phase.sample.at, to: all[index + 1]?.sample.at ?? to }));
+
+/** A quick election, such as a leadership transfer, falls between two samples but raises the term. */
+const hasNewTerm = ({ from, to }: Period, samples: readonly Sample[]): boolean => {
+  const leaders = samples
+    .filter(({ at }) => at >= from - MIN_OUTAGE_MS && at <= to + MIN_OUTAGE_MS)
+    .flatMap(({ members }) =>
+      members.flatMap(({ etcd }) => (etcd !== undefined && etcd.id === etcd.leader ? etcd.term : [])),
+    );
+  return new Set(leaders).size > 1;
+};
+
+const classify = (period: Period, phases: readonly Phase[], samples: readonly Sample[]): Cause => {
+  const has = (state: Availability): boolean => phases.some((phase) => phase.state === state);
+  const hasContributed = has('majority lost to faults and an operator step');
+  const lostMajority = hasContributed || has('majority lost to faults');
+  const limits: Record<Availability, number> = {
+    'leader with a majority': MAX_RECONNECT_MS[lostMajority ? 'lostMajority' : 'election'],
+    'no leader': MAX_ELECTION_MS,
+    'majority lost to faults': Number.POSITIVE_INFINITY,
+    'majority lost to faults and an operator step': Number.POSITIVE_INFINITY,
+    'majority stopped by the operator': 0,
+    'majority lost for an unknown reason': MAX_UNKNOWN_MS,
+  };
+  if (
+    findGaps(
+      samples.map(({ at }) => at),
+      period,
+      MAX_SAMPLE_GAP_MS,
+    ).length > 0
+  )
+    return 'unexplained';
+  if (phases.some(({ state, from, to }) => to - from > limits[state])) return 'unexplained';
+  if (lostMajority)
+    return hasContributed ? 'lost majority (operator step contributed)' : 'lost majority (faults alone)';
+  return hasNewTerm(period, samples) && period.to - period.from <= MAX_ELECTION_MS + MAX_RECONNECT_MS.election
+    ? 'leader election'
+    : 'unexplained';
+};
+
+export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'run'>): Outage[] =>
+  findGaps(
+    recording.history.filter(isAcknowledgedWrite).map((write) => write.return),
+    recording.run,
+    MIN_OUTAGE_MS,
+  ).map((period) => {
+    const phases = splitIntoPhases(period, recording);
+    return { ...period, phases, cause: classify(period, phases, recording.samples) };
+  });
