@@ -62,6 +62,8 @@ export const LABELS = {
    * indefinitely.
    */
   retainedUntil: `${GROUP}/retained-until`,
+  /** On an EtcdQuorum whose rollout counts against the controller's `--max-rollouts`. */
+  rollingOut: `${GROUP}/rolling-out`,
 } as const;
 
 export const ROLE_VOTER = 'voter';

@@ -63,6 +63,8 @@ export const REASONS = {
     'The operator transferred leadership to another member for the reason in the message. No action is needed.',
   Downgrading:
     'etcd is migrating its data for the lower version, after which members are downgraded one at a time. Wait, or revert spec.version to cancel.',
+  RolloutQueued:
+    'The operator limits how many clusters restart members at a time, and this one waits for its turn. If that lasts, other clusters have failed during their rollouts.',
   RollingOut: 'The operator is rolling out a spec change, one member at a time. Wait for this to finish.',
   RolloutHeld: 'The operator cannot update this member without losing its data. Increase replicas to 3 first.',
   UpgradeRefused:

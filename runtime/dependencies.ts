@@ -1,4 +1,5 @@
 /** Creates the adapters and the in-memory state that the reconcilers depend on. */
+
 import { randomBytes, randomInt } from 'node:crypto';
 import { toAnnotations } from '../api/event-details.ts';
 import { API_VERSION } from '../api/names.ts';
@@ -28,6 +29,7 @@ import { withPlatformIDs } from './controllers/manager/platform-ids.ts';
 import { createDataHashProbe } from './controllers/observe/data-hashes.ts';
 import { createFreePagesProbe } from './controllers/observe/free-pages.ts';
 import type { ReconcileContext } from './controllers/queues.ts';
+import { createRolloutLimit } from './controllers/rollout-limit.ts';
 import { createUserCertificates } from './controllers/users/certificates.ts';
 import type { Watches } from './controllers/watches.ts';
 import type { Kube } from './ports/kube.ts';
@@ -127,6 +129,8 @@ export const createDependencies = async (
     archives: new Map(),
     timesOf: computeScheduleTimes,
     acquireDefragPermit: createConcurrencyLimit(Math.max(1, Math.floor(options.workers / 4))),
+    limitRollouts:
+      options.maxRollouts === undefined ? undefined : createRolloutLimit(kube, caches.quorums, options.maxRollouts),
     onDefragEnd: (outcome, reason) => metrics.defrags.inc({ outcome, reason }),
     onRestoreEnd: (outcome, reason) => metrics.restores.inc({ outcome, reason }),
   };

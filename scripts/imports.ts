@@ -52,6 +52,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'watches.ts',
     'reconcile.ts',
     'preflight.ts',
+    'rollout-limit.ts',
     'stale-status.ts',
     'update-status.ts',
     'execute.ts',

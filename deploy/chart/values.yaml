@@ -18,6 +18,8 @@ runtime:
   shards: null
   # One replica leads each shard and the others are on standby. Defaults to 2, or to 1.5 times the shards, rounded up.
   replicas: null
+  # How many clusters may be in a rolling restart, including those that failed in one. Defaults to no limit.
+  maxRollouts: null
   resources: {}
   # Pod scheduling: nodeSelector, tolerations, affinity, priorityClassName.
   pod: {}

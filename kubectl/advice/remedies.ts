@@ -3,6 +3,7 @@
  * api/reasons.ts.
  */
 
+import { LABELS } from '../../api/names.ts';
 import type { InformationalReason, Reason } from '../../api/reasons.ts';
 import { ARCHIVE_GUIDE } from '../cluster/archive.ts';
 import {
@@ -191,6 +192,16 @@ const GROUPS = [
       { purpose: 'check that Crossplane is running', command: kubectl('get pods -A -l app=crossplane', null) },
     ],
     page: 'docs/runbooks/operator-down.md#crossplane-is-not-updating-clusters',
+  },
+  {
+    reasons: ['RolloutQueued'],
+    suggest: (_, kubectl) => [
+      {
+        purpose: 'list the clusters that are rolling out',
+        command: kubectl(`get etcdquorums -A -l ${LABELS.rollingOut}`, null),
+      },
+    ],
+    page: 'docs/guides/large-fleets.md#changes-to-many-clusters',
   },
   {
     reasons: ['DeadlineExceeded'],

@@ -241,7 +241,7 @@ const assessServing = (input: HealthInput, conditions: Conditions): Assessment =
   if (unreported !== undefined) return { state: 'Degraded', summary, cause: unreported };
   const suspension = suspensionCause(conditions);
   if (suspension !== undefined) return assessSuspended(input, summary, suspension);
-  return progressing?.status === 'True'
+  return progressing?.status === 'True' || progressing?.reason === ('RolloutQueued' satisfies Reason)
     ? { state: 'Changing', summary, cause: causeOf(progressing) }
     : { state: 'Healthy', summary };
 };

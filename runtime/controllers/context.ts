@@ -25,6 +25,7 @@ import type {
   WrittenEntries,
 } from '../core/cluster/observed.ts';
 import type { ObservedCertificate } from '../core/cluster/trust.ts';
+import type { Decision } from '../core/plan.ts';
 import type { Installation } from '../core/store/installation.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { EtcdCall, EtcdClients, EtcdHealthProbe, EtcdMemberClient } from '../ports/etcd.ts';
@@ -190,6 +191,13 @@ export type AlarmProbe = (
   signal: AbortSignal,
 ) => Promise<readonly ObservedPod[]>;
 
+/** Holds a rollout back while too many are in progress. Otherwise it returns the decision that `check` has approved. */
+export type RolloutLimit = (
+  decision: Decision,
+  check: () => Promise<Decision>,
+  signal: AbortSignal,
+) => Promise<Decision>;
+
 export type ControllerContext = {
   readonly kube: Kube;
   /** Whether this process still holds its Lease. Unset if it needs none. */
@@ -256,6 +264,8 @@ export type ControllerContext = {
    * concurrency limit has been reached. Unset if there is no limit.
    */
   readonly acquireDefragPermit?: () => (() => void) | undefined;
+  /** Unset if there is no limit. */
+  readonly limitRollouts?: RolloutLimit | undefined;
   /** Called once when an EtcdDefrag finishes. */
   readonly onDefragEnd?: (outcome: string, reason: string) => void;
   /** The node failure timeouts. Unset if the defaults apply. */

@@ -2,8 +2,10 @@
  * Checks with the API server that the Pods and volumes replacing those a step stops could start. It changes nothing, so
  * `kubectl etcd plan` uses it too.
  */
+
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import { RETRY_MS, wait } from '../core/cluster/rule.ts';
+import { isAction } from '../core/cluster/steps.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
@@ -115,8 +117,8 @@ const checkSuccessors = async (
 };
 
 /**
- * Returns the decision unchanged, or a different one if the members that it stops could not be started again. A rollout
- * or replacement can be held for days while every member is serving, so lower-priority rules run first and the hold is
+ * Returns the decision unchanged, or a different one if the members that it stops could not be started again, or if
+ * too many clusters are rolling out. A rollout or replacement can be held for days while every member is serving, so lower-priority rules run first and the hold is
  * reported only when they have nothing to do.
  */
 export const preflight = async (
@@ -125,9 +127,12 @@ export const preflight = async (
   failedRules: readonly string[],
   signal: AbortSignal,
 ): Promise<Decision> => {
-  const result = await checkSuccessors(ctx, decision, signal);
-  if (result === decision || result.step.do !== 'AskHuman' || decision.about !== undefined) return result;
+  const check = (): Promise<Decision> => checkSuccessors(ctx, decision, signal);
+  const result = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
+  const isHeld = result.step.do === 'AskHuman' || (result.step.do === 'Wait' && result.step.reason === 'RolloutQueued');
+  if (result === decision || !isHeld || decision.about !== undefined) return result;
   const other = plan(decision.clusterState.observed, failedRules, decision.rule);
-  const isAction = !['Wait', 'AskHuman', 'Settled'].includes(other.step.do);
-  return isAction && listSuccessors(other.clusterState, other.step, ctx.installation) === undefined ? other : result;
+  return isAction(other.step) && listSuccessors(other.clusterState, other.step, ctx.installation) === undefined
+    ? other
+    : result;
 };

@@ -173,10 +173,10 @@ describe('a value', async () => {
       },
     ],
     [
-      ['runtime.shards=3'],
+      ['runtime.shards=3', 'runtime.maxRollouts=20'],
       {
         'Deployment/etcd-operator-runtime.spec.replicas': 5,
-        [`${runtime}.containers.0.args`]: ['--shards=3'],
+        [`${runtime}.containers.0.args`]: ['--shards=3', '--max-rollouts=20'],
         [`${runtime}.topologySpreadConstraints.1`]: {
           maxSkew: 1,
           topologyKey: 'topology.kubernetes.io/zone',

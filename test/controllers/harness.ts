@@ -26,6 +26,7 @@ import { createDataHashProbe } from '../../runtime/controllers/observe/data-hash
 import { createFreePagesProbe } from '../../runtime/controllers/observe/free-pages.ts';
 import { createReconciler, type ReconcileResult } from '../../runtime/controllers/reconcile.ts';
 import { reconcileRestore, restoreKind } from '../../runtime/controllers/restore/restores.ts';
+import { createRolloutLimit } from '../../runtime/controllers/rollout-limit.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { type UserContext, userKind } from '../../runtime/controllers/users/apply.ts';
@@ -200,8 +201,11 @@ const ETCD_WRITES = new Set([
 
 export const createHarness = ({
   tracing,
+  maxRollouts,
   ...more
-}: Pick<UserContext, 'tracing' | 'acquireDefragPermit' | 'watchedNamespace'> = {}): Harness => {
+}: Pick<UserContext, 'tracing' | 'acquireDefragPermit' | 'watchedNamespace'> & {
+  readonly maxRollouts?: number;
+} = {}): Harness => {
   const clock = fakeClock(Date.UTC(2030, 0, 1));
   let uids = 0;
   const store = fakeKubeStore({
@@ -521,6 +525,7 @@ export const createHarness = ({
       },
       tracing,
       ...more,
+      limitRollouts: maxRollouts === undefined ? undefined : createRolloutLimit(kube, caches.quorums, maxRollouts),
       apiServer: 'https://10.96.0.1:443',
       generateToken: () => (++tokens + 36 ** 4).toString(36).slice(-5),
       revisions: new Map(),

@@ -44,6 +44,7 @@
 {{- $byZone := set (deepCopy (first $pod.topologySpreadConstraints)) "topologyKey" "topology.kubernetes.io/zone" }}
 {{- $_ := set $pod "topologySpreadConstraints" (append $pod.topologySpreadConstraints $byZone) }}
 {{- end }}
+{{- with $values.runtime.maxRollouts }}{{ $args = append $args (printf "--max-rollouts=%d" (int .)) }}{{ end }}
 {{- with $values.etcdRepository }}{{ $args = append $args (printf "--etcd-repository=%s" .) }}{{ end }}
 {{- with $values.namespaces }}{{ $args = append $args (printf "--clusters=@(%s)/*" (join "|" .)) }}{{ end }}
 {{- if $values.nodeIdentity }}{{ $args = append $args "--node-identity" }}{{ end }}

@@ -16,6 +16,7 @@ export type Flags = {
   readonly healthAddress: string;
   readonly metricsAddress: string;
   readonly workers: number;
+  readonly maxRollouts?: number;
   readonly nodePatience: number;
   readonly memoryNodePatience: number;
   readonly hashCheckInterval: number;
@@ -108,6 +109,11 @@ export const readFlags = (argv: readonly string[] = process.argv): Flags =>
       'maximum number of clusters reconciled concurrently; one namespace gets at most half of the workers',
       parsePositiveInteger,
       16,
+    )
+    .option(
+      '--max-rollouts <number>',
+      'maximum number of clusters in a rolling restart, including those that failed in one (defaults to no limit)',
+      parsePositiveInteger,
     )
     .option(
       '--node-patience <seconds>',

@@ -567,3 +567,6 @@ export type Step =
 
 /** The variant of {@link Step} with this name. */
 export type StepOf<Do extends Step['do']> = Extract<Step, { readonly do: Do }>;
+
+/** Whether the step changes anything. */
+export const isAction = (step: Step): boolean => !['Wait', 'AskHuman', 'Settled'].includes(step.do);

@@ -118,6 +118,9 @@ const progressing = (state: State): ConditionValue => {
   const [notGrown] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];
   if (notGrown !== undefined) return { status: 'False', reason: 'VolumeNotGrown', message: notGrown };
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
+  // False, so that the progress deadline starts with the rollout itself.
+  if (decision.step.do === 'Wait' && decision.step.reason === 'RolloutQueued')
+    return { ...decision.step, status: 'False' };
   // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
   if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
     return { ...decision.step, status: 'True' };

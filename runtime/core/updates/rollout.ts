@@ -154,6 +154,12 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
   return next !== undefined && s.occupied.every((slot) => hasSameTemplate(slot, next)) ? next : undefined;
 };
 
+/** Whether every member serves with its current settings, or the cluster is paused. */
+export const isRolloutOver = (s: ClusterState): boolean =>
+  s.quorum?.spec.replicas === 0 ||
+  (s.quorum?.status.operation === undefined &&
+    s.occupied.every((slot) => slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot)));
+
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */
 const hasSameTemplate = (a: Slot, b: Slot): boolean =>
   a.member.spec.version === b.member.spec.version &&
