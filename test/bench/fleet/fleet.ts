@@ -54,6 +54,8 @@ export const benchFleet = async (): Promise<Measurement[]> => {
     if (!parts.some((part) => (part === 'stuck') === (kind === 'stuck'))) continue;
     try {
       await measure(kind, directory, interrupted.signal);
+    } catch (error) {
+      if (!interrupted.signal.aborted) throw error;
     } finally {
       if (keep) {
         // Crossplane is idle beside settled clusters, and would reconcile all of them after a restart.
@@ -62,6 +64,7 @@ export const benchFleet = async (): Promise<Measurement[]> => {
         toStderr(`kept the fleet in ${directory}`);
       } else await stopAll(directory);
     }
+    if (interrupted.signal.aborted) process.exit(1);
   }
   return [];
 };

@@ -1,6 +1,7 @@
 /** Reads what the processes of a fleet use and do. */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
@@ -99,6 +100,7 @@ export const measureUsage = async (
     return Object.fromEntries(await Promise.all(entries)) as Usage;
   });
   for (const [title, counts] of Object.entries(await countActivity())) printCounts(title, counts, activity[title]);
+  console.log(`  load average: ${loadavg()[0]?.toFixed(1)}`);
   return usage;
 };
 

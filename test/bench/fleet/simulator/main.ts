@@ -1,6 +1,7 @@
 /** The long-lived process of a fleet. It runs the API server and everything that is simulated. */
 import { copyFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
+import { constants, setPriority } from 'node:os';
 import { kubeconfigAccess } from '../../../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../../../runtime/adapters/kube/kube-client.ts';
 import { run } from '../../../../scripts/lib/command.ts';
@@ -12,6 +13,7 @@ import { simulateJobs } from './jobs.ts';
 import { simulateKubelets } from './kubelets.ts';
 import { serveMembers } from './members.ts';
 import { createNodes } from './nodes.ts';
+import { simulateClients } from './workload.ts';
 
 requirePrivateNamespaces();
 await run(['ip', 'link', 'set', 'lo', 'up']);
@@ -25,12 +27,15 @@ const api = await startDedicatedServer(versions.kubernetes, [
   // No controller would remove the finalizers and taints that these plugins add.
   '--disable-admission-plugins=StorageObjectInUseProtection,TaintNodesByCondition',
 ]);
+// Real members have their own CPUs, so these must not miss a deadline because the API server is busy.
+setPriority(constants.priority.PRIORITY_HIGH);
 const kube = createKube({ access: await kubeconfigAccess({ file: api.kubeconfig }), userAgent: 'simulator' });
 const members = serveMembers(await (await fetch(`${api.etcdURL}/metrics`)).text());
 await createNodes(kube);
 const kubelets = simulateKubelets(api, kube, members.byAddress);
 simulateCertManager(kube);
 simulateJobs(kube);
+simulateClients(members.byAddress);
 
 const routes: Readonly<Record<string, () => unknown>> = {
   'GET /calls': () => members.calls,
