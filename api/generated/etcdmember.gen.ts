@@ -333,6 +333,19 @@ export interface EtcdMemberSpec {
   resourceRefs?: EtcdMemberResourceRef[];
 }
 /**
+ * Set if two consecutive comparisons found that this member's data differs from that of others. It is removed when the member is replaced or a later comparison finds no difference.
+ */
+export interface EtcdMemberDataDifference {
+  /**
+   * The revision at which the difference was confirmed.
+   */
+  revision: string;
+  /**
+   * True if the hashes do not show whose data is correct, so the operator replaces no member.
+   */
+  noMajority: boolean;
+}
+/**
  * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
  */
 export interface EtcdMemberReadyDetails {
@@ -423,6 +436,10 @@ export interface EtcdMemberStatus {
    * Running etcd version.
    */
   version?: string;
+  /**
+   * Set if two consecutive comparisons found that this member's data differs from that of others. It is removed when the member is replaced or a later comparison finds no difference.
+   */
+  dataDifference?: EtcdMemberDataDifference;
   /**
    * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
    */

@@ -393,6 +393,15 @@ spec:
                 isVoter: {type: boolean, description: Whether etcd lists the member as a voter.}
                 isLeader: {type: boolean, description: Whether the member is the leader.}
                 version: {type: string, description: Running etcd version.}
+                dataDifference:
+                  type: object
+                  description: >-
+                    Set if two consecutive comparisons found that this member's data differs from that of others. It is
+                    removed when the member is replaced or a later comparison finds no difference.
+                  required: [revision, noMajority]
+                  properties:
+                    revision: {type: string, pattern: '^[0-9]{1,19}$', description: The revision at which the difference was confirmed.}
+                    noMajority: {type: boolean, description: 'True if the hashes do not show whose data is correct, so the operator replaces no member.'}
                 readyDetails:
                   type: object
                   description: >-

@@ -242,7 +242,10 @@ export type EtcdMemberClient = {
   /** Succeeds even if the alarm is not raised. Default deadline 5 s. */
   disarm(alarm: EtcdAlarm, call?: EtcdCall): Promise<void>;
 
-  /** Revision 0 means the current revision. Default deadline 30 s, because etcd reads all keys. */
+  /**
+   * Revision 0 means the current revision. Default deadline 30 s, because etcd reads all keys, unless `revision` is one
+   * of the last ten compactions since it started.
+   */
   hashKv(revision: bigint, call?: EtcdCall): Promise<EtcdHashKv>;
   /**
    * The number of keys that this member had at the revision. Fails with `Compacted` or `FutureRevision` if the member does not have
@@ -310,6 +313,11 @@ export type EtcdMetrics = {
   readonly currentRevision: bigint | undefined;
   /** The revision of the last compaction, or 0 if there was none. */
   readonly compactRevision: bigint | undefined;
+  /**
+   * The state of the last compaction since etcd started. A compaction counts as running only after its first phase,
+   * which compacts the in-memory index.
+   */
+  readonly compaction?: 'none' | 'running' | 'finished';
   /** The number of keys at the current revision. */
   readonly keys: bigint | undefined;
   readonly quotaBackendBytes: bigint | undefined;

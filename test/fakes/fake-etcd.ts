@@ -19,6 +19,7 @@ import {
   type EtcdEndpoint,
   EtcdError,
   type EtcdErrorReason,
+  type EtcdHashKv,
   type EtcdHealthProbe,
   type EtcdMember,
   type EtcdMemberClient,
@@ -774,6 +775,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     return file;
   };
 
+  /** The hashes that each process computed during its compactions. */
+  const compactionHashes = new WeakMap<Process, readonly EtcdHashKv[]>();
+
   const hash = (data: Data, upTo: bigint): number => {
     const digest = createHash('sha1').update(data.corrupt ? `corrupt ${data.memberId}` : '');
     for (const { revision, key, value } of data.applied.history) {
@@ -1041,6 +1045,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         perform(read('hashKv', call, 30_000), [revision], (process, refuse) => {
           admit(process, endpoint, { admin: true }, refuse);
           const { applied } = process.data;
+          const stored = compactionHashes.get(process)?.find(({ hashRevision }) => hashRevision === revision);
+          if (stored !== undefined) return stored;
           if (revision !== 0n && revision < applied.compacted) {
             throw refuse('Compacted', 'etcdserver: mvcc: required revision has been compacted');
           }
@@ -1098,7 +1104,13 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           if (revision > cluster.committed.revision) {
             throw refuse('FutureRevision', 'etcdserver: mvcc: required revision is a future revision');
           }
+          const compactRevision = cluster.committed.compacted;
           commit(cluster, { compacted: revision });
+          for (const one of processesOf(cluster)) {
+            if (one.data === undefined || one.data.applied.revision < revision) continue;
+            const stored = { hash: hash(one.data, revision), compactRevision, hashRevision: revision };
+            compactionHashes.set(one, [...(compactionHashes.get(one) ?? []), stored].slice(-10));
+          }
         }),
 
       downgrade: (action, target, call) =>
@@ -1233,6 +1245,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           clusterVersion: leader === undefined ? undefined : `3.${cluster.minor}`,
           currentRevision: applied.revision,
           compactRevision: applied.compacted,
+          compaction: compactionHashes.has(process) ? 'finished' : 'none',
           keys: keysAt(applied, applied.revision),
           quotaBackendBytes: 2_147_483_648n,
           authRevision: applied.auth.revision,

@@ -18,6 +18,8 @@ const VALUES = [
   'etcd_server_is_learner',
   'etcd_debugging_mvcc_current_revision',
   'etcd_debugging_mvcc_compact_revision',
+  'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count',
+  'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count',
   'etcd_debugging_mvcc_keys_total',
   'etcd_server_quota_backend_bytes',
   'etcd_debugging_auth_revision',
@@ -89,6 +91,13 @@ const parseInteger = (sample: string | undefined): bigint | undefined => {
   return Number.isSafeInteger(value) && value >= 0 ? BigInt(value) : undefined;
 };
 
+const readCompaction = (samples: ReadonlyMap<Name, string>): Pick<EtcdMetrics, 'compaction'> => {
+  const begun = parseInteger(samples.get('etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count'));
+  const ended = parseInteger(samples.get('etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count'));
+  if (begun === undefined || ended === undefined) return {};
+  return { compaction: begun > ended ? 'running' : ended > 0n ? 'finished' : 'none' };
+};
+
 /** Throws a RangeError if the text has implausibly many metrics. */
 export const readEtcdMetrics = (text: string): EtcdMetrics => {
   const samples = parseSamples(text);
@@ -105,6 +114,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     clusterVersion: samples.get('etcd_cluster_version'),
     currentRevision: parseInteger(samples.get('etcd_debugging_mvcc_current_revision')),
     compactRevision: compacted === '-1' ? 0n : parseInteger(compacted),
+    ...readCompaction(samples),
     keys: parseInteger(samples.get('etcd_debugging_mvcc_keys_total')),
     quotaBackendBytes: parseInteger(samples.get('etcd_server_quota_backend_bytes')),
     // etcd reports 0 until it has opened its database. Auth revisions start at 1.

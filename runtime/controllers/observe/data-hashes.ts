@@ -1,6 +1,6 @@
 /**
- * Fetches the members' data hashes, but only after an alarm or a failed start has reported a mismatch, because hashing
- * reads the whole database.
+ * Fetches the members' data hashes. A reconcile waits for them only after an alarm or a failed start has reported a
+ * mismatch, because hashing reads the whole database. Otherwise hash-check.ts compares them in the background.
  */
 import { reportsCorruption } from '../../core/cluster/alarms.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
@@ -8,6 +8,7 @@ import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { classifyLastExit } from '../../core/pods/exit-reasons.ts';
 import type { EtcdHashKv } from '../../ports/etcd.ts';
 import type { AlarmProbe } from '../context.ts';
+import { createHashCheck, type HashCheck, type HashCheckOptions } from './hash-check.ts';
 import { PROBE_RETRY_MS, PROBE_TTL_MS } from './probe-cache.ts';
 
 const HASH_DEADLINE_MS = 30_000;
@@ -20,10 +21,7 @@ const containerRunKey = ({ uid, container }: ObservedPod): string => `${uid}/${c
 const isCorruptionSuspected = (pods: readonly ObservedPod[]): boolean =>
   pods.some((pod) => reportsCorruption(pod) || classifyLastExit(pod)?.reason === 'DataDiffers');
 
-/** The intervals of the periodic comparison. Zero disables that kind of comparison. */
-export type HashCheckOptions = { readonly checkMs?: number; readonly scanMs?: number };
-
-export const createDataHashProbe = (elapsed: () => number, _options: HashCheckOptions = {}): AlarmProbe => {
+const createAlarmHashProbe = (elapsed: () => number): AlarmProbe => {
   const cache = new Map<string, CachedHashes>();
   return async (cluster, pods, clientOf, signal) => {
     if (!isCorruptionSuspected(pods)) {
@@ -64,3 +62,10 @@ export const createDataHashProbe = (elapsed: () => number, _options: HashCheckOp
     }));
   };
 };
+
+export type DataHashProbe = AlarmProbe & { readonly periodic: HashCheck };
+
+export const isDataHashProbe = (probe: AlarmProbe): probe is DataHashProbe => 'periodic' in probe;
+
+export const createDataHashProbe = (elapsed: () => number, options?: HashCheckOptions): DataHashProbe =>
+  Object.assign(createAlarmHashProbe(elapsed), { periodic: createHashCheck(elapsed, options) });

@@ -15,6 +15,7 @@ import { withTimeout } from '../../ports/clock.ts';
 import { withPresentedCertificates } from '../certificates/presented-certificates.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './cluster-objects.ts';
+import { isDataHashProbe } from './data-hashes.ts';
 import { observedDefrags } from './defrags.ts';
 import { isEarlyVolume, isPlaceholder, observedEarly } from './early-volumes.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './etcd-cluster.ts';
@@ -96,8 +97,13 @@ const observeLocalVolume = async (
  */
 const OBSERVE_TIMEOUT_MS = 60_000;
 
-export const observe = (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> =>
-  withTimeout(ctx.clock, OBSERVE_TIMEOUT_MS, signal, (limited) => observeCluster(ctx, cluster, limited));
+export const observe = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
+  const observed = await withTimeout(ctx.clock, OBSERVE_TIMEOUT_MS, signal, (limited) =>
+    observeCluster(ctx, cluster, limited),
+  );
+  const hashVerdict = ctx.alarmProbes.find(isDataHashProbe)?.periodic.poll(ctx, observed);
+  return hashVerdict === undefined ? observed : { ...observed, hashVerdict };
+};
 
 const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
   const quorum = observedQuorum(ctx, cluster);

@@ -113,7 +113,10 @@ export type HashComparison = {
  * Compares the hashes of the voters. Two hashes are comparable only if both the revision and the compact revision
  * match. Returns undefined if the member list, and therefore the size of a majority, is unknown.
  */
-export const compareHashes = (s: ClusterState): HashComparison | undefined => {
+export const compareHashes = (
+  s: ClusterState,
+  hashOf = ({ pod }: Slot): ObservedPod['hash'] => pod?.hash,
+): HashComparison | undefined => {
   if (!s.observed.membership.known) return undefined;
   const voters = s.observed.membership.value.members.filter(({ isLearner }) => !isLearner);
   const groups = new Map<string, Slot[]>();
@@ -122,7 +125,7 @@ export const compareHashes = (s: ClusterState): HashComparison | undefined => {
   const historyOf = new Map<Slot, string>();
   for (const { id, name } of voters) {
     const slot = s.occupied.find(({ memberID }) => memberID === id);
-    const hash = slot?.pod?.hash;
+    const hash = slot && hashOf(slot);
     if (slot === undefined || slot.identity.is !== 'proven' || hash?.known !== true) {
       incomparable.push(slot?.member.name ?? (name === '' ? id : name));
       continue;

@@ -40,6 +40,15 @@ export type History = {
   readonly wasReset: boolean;
 };
 
+/** The outcome of comparing the hashes of all voters. Members are identified by the names of their Pods. */
+export type HashVerdict = {
+  readonly revision: bigint;
+  readonly compared: readonly string[];
+  /** Empty if all agree. With `noMajority`, it lists all members. */
+  readonly differing: readonly string[];
+  readonly noMajority: boolean;
+};
+
 export type ObservedContainer = {
   /** `containerd://…`, which changes with every start of the container. Undefined before the first start. */
   readonly id: string | undefined;
@@ -511,6 +520,8 @@ export type Observed = {
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   /** Absent until this process has taken a sample. */
   readonly history?: History | undefined;
+  /** The last periodic comparison in which this process found agreement or confirmed a difference. */
+  readonly hashVerdict?: HashVerdict | undefined;
   readonly timeouts?: Timeouts | undefined;
   /** The EtcdRestores that reference this cluster. */
   readonly restores?: readonly ObservedRestore[] | undefined;

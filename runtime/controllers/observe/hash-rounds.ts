@@ -1,0 +1,51 @@
+/** Fetches one hash from each member, one member at a time. See docs/design/repair.md#silent-corruption. */
+import type { EtcdHashKv, EtcdMemberClient, EtcdMetrics } from '../../ports/etcd.ts';
+
+export type HashSource = {
+  readonly name: string;
+  readonly client: Pick<EtcdMemberClient, 'hashKv' | 'countKeys'>;
+  readonly metrics: () => Promise<EtcdMetrics>;
+};
+
+/** The hashes by member. `later` is worth another attempt, whereas `unavailable` is not. */
+export type Round = ReadonlyMap<string, EtcdHashKv> | 'later' | 'unavailable';
+
+const SCAN_DEADLINE_MS = 60_000;
+
+/**
+ * Fetches the hashes that the members computed while compacting at `revision`. A member that is asked for its latest
+ * compaction and lacks the hash silently scans instead, so its metrics are checked first.
+ */
+export const fetchCompactionHashes = async (
+  sources: readonly HashSource[],
+  revision: bigint,
+  signal: AbortSignal,
+): Promise<Round> => {
+  const hashes = new Map<string, EtcdHashKv>();
+  for (const { name, client, metrics } of sources) {
+    const { compactRevision = 0n, compaction = 'none' } = await metrics();
+    if (compactRevision < revision || (compactRevision === revision && compaction === 'running')) return 'later';
+    if (compaction === 'none') return 'unavailable';
+    const hash = await client.hashKv(revision, { signal });
+    // A stored hash carries the revision of the compaction before it, so this member has scanned after all.
+    if (hash.compactRevision === revision) return 'unavailable';
+    hashes.set(name, hash);
+  }
+  return hashes;
+};
+
+/** Has each member read its whole database, during which it applies no writes. */
+export const scanHashes = async (
+  sources: readonly HashSource[],
+  revision: bigint,
+  signal: AbortSignal,
+): Promise<Round> => {
+  const hashes = new Map<string, EtcdHashKv>();
+  for (const { name, client } of sources)
+    hashes.set(name, await client.hashKv(revision, { signal, deadlineMs: SCAN_DEADLINE_MS }));
+  if (new Set([...hashes.values()].map(({ hash }) => hash)).size === 1) return hashes;
+  // If no key exists, etcd also hashes the revisions that a compaction has yet to delete, which vary between members.
+  for (const { name, client } of sources)
+    if ((await client.countKeys(hashes.get(name)?.hashRevision ?? revision, { signal })) > 0n) return hashes;
+  return 'later';
+};
