@@ -230,7 +230,7 @@ export const REASONS = {
   DataCorrupt:
     'The data on the volume is corrupt, so etcd cannot start. The operator replaces the member as long as the others have quorum. Check the disk.',
   DataDiffers:
-    "The member's data differs from the others' at the same revision, so etcd does not start on it. The others keep serving, and the operator replaces the member if a majority agrees.",
+    "The member's data differs from the others' at the same revision, according to etcd's startup check or the operator's periodic comparison. The operator replaces the member if a majority agrees. Otherwise, restore a snapshot.",
   NotAnswering:
     'etcd is running but not responding. If the process is hung, the kubelet restarts it within two minutes. If the disk is too slow, it is not restarted, because that would not help.',
   SpaceLow:

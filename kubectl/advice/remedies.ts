@@ -157,8 +157,14 @@ const GROUPS = [
   { reasons: ['Downgrading'], suggest: watch, page: `${UPGRADES}#how-a-downgrade-works` },
   { reasons: ['CaChanging'], suggest: watch, page: `${ROTATION}#rotating-a-ca` },
   {
-    reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'MemoryLost'],
+    reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'MemoryLost'],
     suggest: waitForRepair,
+    page: DATA,
+  },
+  {
+    reasons: ['DataDiffers'],
+    suggest: (subject, kubectl) =>
+      (subject.details?.noMajority === true ? resolveCorruption : waitForRepair)(subject, kubectl),
     page: DATA,
   },
   { reasons: ['CorruptAlarm'], suggest: resolveCorruption, page: DATA },

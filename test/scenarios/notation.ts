@@ -11,6 +11,8 @@
  *   preceding Pod.
  * - After `answers`, `space 15/3/16` is a 15 MiB database with 3 MiB in use and a 16 MiB quota, and `hash 7/9/1` is
  *   hash 7 at revision 9, compacted at revision 1.
+ * - On a slot, `differs=9` records that its data differed from the majority's at revision 9, and `disputed=9` that
+ *   there was no majority.
  * - `defrag nightly all left=demo-1 work=demo-2/16` is a running EtcdDefrag with demo-1 pending and demo-2, whose
  *   database was 16 MiB, in progress.
  * - On a Pod, `other=ErrImagePull` or `other=30` is an unready sidecar that is waiting for that reason or has run for
@@ -363,7 +365,9 @@ const parseSlot = (line: string, shape: Shape): ObservedMember => {
   }
   const incarnation = fields.get('inc');
   const reason = fields.get('reason');
+  const revision = fields.get('differs') ?? fields.get('disputed');
   const status: EtcdMemberStatus = {
+    ...(revision === undefined ? {} : { dataDifference: { revision, noMajority: fields.has('disputed') } }),
     ...(fields.has('phase') ? { phase: fields.get('phase') as NonNullable<EtcdMemberStatus['phase']> } : {}),
     ...omitUndefined({ incarnation }),
     ...(fields.has('id') ? { memberID: fields.get('id') ?? '' } : {}),

@@ -11,6 +11,7 @@ import { optionProblems } from '../pods/etcd-config.ts';
 import { coldStartConfig, isLocked, lockConfigText, nextConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
+import { hasWrongData } from '../repair/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 
 /** Removes a Pod from the client Service when its etcd restarts, until its identity is verified again. */
@@ -166,7 +167,8 @@ export const lockConfig: Rule<Bootstrapped> = {
 
 export const openToClients: Rule<Bootstrapped> = {
   evaluate: (s) => {
-    const pods = s.occupied.flatMap(({ pod, entry, identity, memberID, volume }) => {
+    const intact = s.occupied.filter((slot) => !hasWrongData(s, slot));
+    const pods = intact.flatMap(({ pod, entry, identity, memberID, volume }) => {
       if (pod === undefined || pod.deleting || identity.is !== 'proven' || memberID === undefined) return [];
       if (!entry.known || entry.value === undefined || entry.value.isLearner) return [];
       if (pod.config === undefined || !isLocked(pod.config)) return [];

@@ -27,6 +27,7 @@ import {
 import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
 import { divergedVoters, hasCorruptAlarm } from '../repair/corrupt.ts';
 import { damagedVoters, damageOf, isDamagedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
+import { hasSuspectLeader } from '../repair/hash-verdicts.ts';
 import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { awaitsEntry } from './commit-entry.ts';
 import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts';
@@ -73,7 +74,11 @@ const continueAddition = (
   const entry = members.find(({ peerURLs }) => own !== undefined && hasPeerURL(peerURLs, cluster, namespace, own));
   const others = s.occupied.filter(({ member }) => member.name !== target);
   const unwanted =
-    slot === undefined || slot.member.deleting || incarnation === undefined || s.occupied.length > desiredSize(s);
+    slot === undefined ||
+    slot.member.deleting ||
+    incarnation === undefined ||
+    s.occupied.length > desiredSize(s) ||
+    hasSuspectLeader(s);
   const urgent = others.some((other) => mustBeReplacedFirst(s, other));
 
   if (entry === undefined) {

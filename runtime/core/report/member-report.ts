@@ -26,6 +26,7 @@ import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
+import { currentDifference, describeDifference } from '../repair/hash-verdicts.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned.ts';
@@ -289,6 +290,8 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
       true,
     );
   }
+  const difference = describeDifference(s, slot);
+  if (difference !== undefined) return report('Voter', 'DataDiffers', difference, true);
   const space = spaceOf(slot);
   if (space === undefined) return undefined;
   const quota = formatBytes(space.quota);
@@ -440,7 +443,9 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const old = before.conditions?.find(({ type }) => type === 'Ready');
   if (incarnation === undefined && before.phase === undefined && reported.reason === 'Creating') return undefined;
   // While a member is starting or restarting, only problems and the wait for a node justify a write.
+  const dataDifference = currentDifference(s, slot);
   const isTransient =
+    dataDifference === before.dataDifference &&
     !ready &&
     !reported.isProblem &&
     reported.reason !== 'Unschedulable' &&
@@ -471,7 +476,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
-    ...omitUndefined({ readyDetails: reported.details }),
+    ...omitUndefined({ readyDetails: reported.details, dataDifference }),
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },
