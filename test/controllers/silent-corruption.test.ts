@@ -23,10 +23,10 @@ const damage = async (harness: Harness, ordinal: number): Promise<string> => {
 const podNames = ({ pods }: Harness): string[] => pods.map(({ metadata }) => metadata.name);
 
 const reports =
-  (type: string) =>
+  (type: string, reason = 'DataDiffers') =>
   ({ etcdCluster }: Harness): boolean =>
     etcdCluster?.status?.conditions?.some(
-      (one) => one.type === type && one.status === 'True' && one.reason === 'DataDiffers',
+      (one) => one.type === type && one.status === 'True' && one.reason === reason,
     ) === true;
 
 const assertRepaired = async (harness: Harness, damaged: string): Promise<void> => {
@@ -81,22 +81,24 @@ describe('the periodic comparison', () => {
     }),
   );
 
-  it(
-    'leaves the choice to the user if there is no majority',
-    withCluster({}, async (harness) => {
-      const before = podNames(harness);
-      const [first, second] = [await damage(harness, 0), await damage(harness, 1)];
-      await harness.until(reports('Stalled'), 'it asks', DETECTED_MS);
-      await harness.advance(120_000);
-      assert.deepEqual(podNames(harness), before);
-      harness.remove(resources.etcdmembers, 'demo-0');
-      await harness.advance(120_000);
-      assert.deepEqual(
-        podNames(harness),
-        before.filter((name) => name !== first),
-      );
-      harness.remove(resources.etcdmembers, 'demo-1');
-      await assertRepaired(harness, second);
-    }),
-  );
+  for (const reason of ['DataDiffers', 'CorruptAlarm'])
+    it(
+      `leaves the choice to the user if there is no majority (${reason})`,
+      withCluster({}, async (harness) => {
+        const before = podNames(harness);
+        const [first, second] = [await damage(harness, 0), await damage(harness, 1)];
+        if (reason === 'CorruptAlarm') harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'CORRUPT');
+        await harness.until(reports('Stalled', reason), 'it asks', DETECTED_MS);
+        await harness.advance(120_000);
+        assert.deepEqual(podNames(harness), before);
+        harness.remove(resources.etcdmembers, 'demo-0');
+        await harness.advance(120_000);
+        assert.deepEqual(
+          podNames(harness),
+          before.filter((name) => name !== first),
+        );
+        harness.remove(resources.etcdmembers, 'demo-1');
+        await assertRepaired(harness, second);
+      }),
+    );
 });

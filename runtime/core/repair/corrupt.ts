@@ -4,21 +4,30 @@
  * has identical data and its own differs. The periodic comparison leads to the same repair without an alarm.
  */
 import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
-import { desiredSize } from '../cluster/old-members.ts';
+import { desiredSize, hasOldMembers } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Replacement, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
 import { classifyLastExit } from '../pods/exit-reasons.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
-import { currentDifference, disputedMembers, hasWrongData, recordedDifference } from './hash-verdicts.ts';
+import {
+  currentDifference,
+  disputedMembers,
+  hasWrongData,
+  isRejectedByUser,
+  recordedDifference,
+} from './hash-verdicts.ts';
 import { holdRepair } from './repair-budget.ts';
+import { clearSpaceAlarm } from './space.ts';
 
 /** Whether etcd fails to start because its initial corruption check found that its data differs from its peers'. */
 const failsCorruptionCheck = ({ pod }: Slot): boolean =>
   pod !== undefined && isCrashLooping(pod) && classifyLastExit(pod)?.reason === 'DataDiffers';
 
 export const hasCorruptAlarm = (s: ClusterState): boolean => activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
+
+const DIFFERS = "its data differs from the other members'";
 
 const replacement = (s: ClusterState, slot: Slot, why: string): readonly Replacement[] => {
   const { entry, member } = slot;
@@ -36,14 +45,17 @@ const reportedByEtcd = (s: ClusterState): readonly Replacement[] => {
   const failingCheck = s.occupied.filter(failsCorruptionCheck);
   if (!alarmed && failingCheck.length === 0) return [];
   const hashes = compareHashes(s);
-  if (hashes === undefined || hashes.majority.length < majority(hashes.voters)) return [];
+  if (hashes === undefined) return [];
+  if (hashes.majority.length < majority(hashes.voters)) {
+    const rejected = alarmed ? s.occupied.filter((slot) => isRejectedByUser(slot, s.occupied)) : [];
+    return rejected.flatMap((slot) => replacement(s, slot, 'its EtcdMember was deleted'));
+  }
   const others = hashes.majority.map((one) => one.member.name).join(', ');
-  return [...(alarmed ? hashes.differing : []), ...failingCheck]
-    .filter(({ member }) => !member.deleting)
-    .flatMap((slot) => replacement(s, slot, `its data differs from that of ${others}, which agree`));
+  return [...(alarmed ? hashes.differing : []), ...failingCheck.filter(({ member }) => !member.deleting)].flatMap(
+    (slot) => replacement(s, slot, `its data differs from that of ${others}, which agree`),
+  );
 };
 
-const DIFFERS = "its data differs from the other members'";
 const NO_MAJORITY_ADVICE =
   'Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers one at a time instead';
 
@@ -66,7 +78,7 @@ const isolate = (s: ClusterState, wrong: readonly Slot[]): Step | undefined => {
 };
 
 /** Handles a difference that the periodic comparison has confirmed, until replaceMember can take over. */
-const containDifference = (s: ClusterState): Step | undefined => {
+const containDifference = (s: Listed): Step | undefined => {
   // Waiting makes this reconcile write the status.
   if (s.occupied.some((slot) => ![undefined, recordedDifference(slot)].includes(currentDifference(s, slot))))
     return wait('DataDiffers', "the members' data differs", RETRY_MS);
@@ -74,6 +86,8 @@ const containDifference = (s: ClusterState): Step | undefined => {
   if (wrong.length > 0) return isolate(s, wrong);
   const disputed = disputedMembers(s).map(({ member }) => member.name);
   if (disputed.length === 0) return undefined;
+  const reclaim = clearSpaceAlarm.evaluate(s);
+  if (reclaim !== undefined) return reclaim;
   // This blocks all later rules. A new member would copy the leader and thereby give it a majority, and a member that
   // restarts would fail its initial corruption check.
   return {
@@ -84,6 +98,12 @@ const containDifference = (s: ClusterState): Step | undefined => {
   };
 };
 
+/** Keeps scale from adding a copy of the leader, which would decide the majority. */
+const holdAddition = (s: ClusterState, missing: readonly string[]): Step | undefined =>
+  !hasOldMembers(s) && s.occupied.length < desiredSize(s) && s.occupied.every(isHealthyVoter)
+    ? wait('CorruptAlarm', `no member is added until the hashes of ${missing.join(', ')} can be compared`, RETRY_MS)
+    : undefined;
+
 export const clearCorruptAlarm: Rule<Listed> = {
   evaluate: (s) => {
     const alarms = activeAlarms(s).filter(({ alarm }) => alarm === 'CORRUPT');
@@ -91,8 +111,10 @@ export const clearCorruptAlarm: Rule<Listed> = {
     const agreement = compareHashes(s);
     // replaceMember first replaces the voters whose data differs. A voter without a hash may also differ, or decide the
     // majority, so the alarm stays until every voter has reported one.
-    if (agreement === undefined || agreement.differing.length > 0 || agreement.incomparable.length > 0)
+    if (agreement === undefined || agreement.differing.length > 0 || reportedByEtcd(s).some(({ safe }) => safe))
       return undefined;
+    if (agreement.incomparable.length > 0)
+      return agreement.majority.length === 0 ? holdAddition(s, agreement.incomparable) : undefined;
     const hashes = agreement.reported.map((one) => one.reported).join('; ');
     const [first] = agreement.majority;
     if (first === undefined) {

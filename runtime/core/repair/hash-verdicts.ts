@@ -64,11 +64,15 @@ export const disputedMembers = (s: ClusterState): readonly Slot[] => {
   return disputed.length > 1 ? disputed : [];
 };
 
+/** Whether the user has deleted this member in favour of another, which is able to serve. */
+export const isRejectedByUser = (slot: Slot, candidates: readonly Slot[]): boolean =>
+  slot.member.deleting && candidates.some((other) => !other.member.deleting && isHealthyVoter(other));
+
 /** Whether the member's data is wrong according to the majority or, without one, to the user who deleted it. */
 export const hasWrongData = (s: ClusterState, slot: Slot): boolean => {
   const recorded = recordedDifference(slot);
   if (recorded === undefined || currentDifference(s, slot) !== recorded) return false;
-  return !recorded.noMajority || (slot.member.deleting && disputedMembers(s).some(({ member }) => !member.deleting));
+  return !recorded.noMajority || isRejectedByUser(slot, disputedMembers(s));
 };
 
 /** The message for a member whose data is or may be wrong, and undefined for any other. */
