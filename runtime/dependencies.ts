@@ -28,6 +28,8 @@ import { readOwnImage } from './controllers/manager/own-image.ts';
 import { withPlatformIDs } from './controllers/manager/platform-ids.ts';
 import { createDataHashProbe } from './controllers/observe/data-hashes.ts';
 import { createFreePagesProbe } from './controllers/observe/free-pages.ts';
+import { createHashCheck } from './controllers/observe/hash-check.ts';
+import { registerAgreementGauge, registerHashCounter } from './controllers/observe/hash-metrics.ts';
 import type { ReconcileContext } from './controllers/queues.ts';
 import { createRolloutLimit } from './controllers/rollout-limit.ts';
 import { createUserCertificates } from './controllers/users/certificates.ts';
@@ -78,6 +80,12 @@ export const createDependencies = async (
   const secrets = createNamedSecrets({ kube, onIncident });
   const userSecrets = createNamedSecrets({ kube, onIncident });
   const userCertificates = createUserCertificates({ kube, clock, onIncident });
+  const hashCheck = createHashCheck(clock.elapsed, {
+    checkMs: options.hashCheckInterval * 1_000,
+    scanMs: options.hashScanInterval * 1_000,
+    onResult: registerHashCounter(metrics.registry),
+  });
+  registerAgreementGauge(metrics.registry, hashCheck, caches.quorums);
   const ctx: ReconcileContext = {
     kube: options.platformUserIds ? withPlatformIDs(kube) : kube,
     leads,
@@ -112,13 +120,8 @@ export const createDependencies = async (
     histories: new Map(),
     unresponsive: new Map(),
     authStatusCache: new Map(),
-    alarmProbes: [
-      createFreePagesProbe(clock.elapsed),
-      createDataHashProbe(clock.elapsed, {
-        checkMs: options.hashCheckInterval * 1_000,
-        scanMs: options.hashScanInterval * 1_000,
-      }),
-    ],
+    alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
+    hashCheck,
     deleted: new Set(),
     earlyVolumeFailedAt: new WeakMap(),
     nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },

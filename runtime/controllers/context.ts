@@ -17,6 +17,7 @@ import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type {
+  HashVerdict,
   History,
   Observed,
   ObservedAuth,
@@ -191,6 +192,18 @@ export type AlarmProbe = (
   signal: AbortSignal,
 ) => Promise<readonly ObservedPod[]>;
 
+export type HashCheckContext = Pick<ControllerContext, 'probe' | 'log'> & {
+  readonly clientFactory: Pick<EtcdClientFactory, 'client'>;
+};
+
+/** The periodic comparison of the members' hashes. */
+export type HashCheck = {
+  /** Starts a round in the background if one is due, and returns the cluster's last confirmed verdict. */
+  poll(ctx: HashCheckContext, observed: Observed): HashVerdict | undefined;
+  /** When this process last found all members in agreement, in milliseconds since the epoch, by {@link clusterKey}. */
+  lastAgreed(): ReadonlyMap<string, number>;
+};
+
 /** Holds a rollout back while too many are in progress. Otherwise it returns the decision that `check` has approved. */
 export type RolloutLimit = (
   decision: Decision,
@@ -252,6 +265,8 @@ export type ControllerContext = {
   readonly observeUserSecrets?: (ctx: ControllerContext, observed: Observed) => Observed['userSecrets'];
   /** Run in this order. */
   readonly alarmProbes: readonly AlarmProbe[];
+  /** Unset if hashes are compared only after an alarm. */
+  readonly hashCheck?: HashCheck;
   /**
    * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
    * arrives, so without this set a rollout would see every member serving and restart the next one too early.

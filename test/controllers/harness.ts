@@ -24,6 +24,7 @@ import { reconcileDefrag } from '../../runtime/controllers/defragmentation/defra
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
 import { createDataHashProbe } from '../../runtime/controllers/observe/data-hashes.ts';
 import { createFreePagesProbe } from '../../runtime/controllers/observe/free-pages.ts';
+import { createHashCheck } from '../../runtime/controllers/observe/hash-check.ts';
 import { createReconciler, type ReconcileResult } from '../../runtime/controllers/reconcile.ts';
 import { reconcileRestore, restoreKind } from '../../runtime/controllers/restore/restores.ts';
 import { createRolloutLimit } from '../../runtime/controllers/rollout-limit.ts';
@@ -534,6 +535,7 @@ export const createHarness = ({
       unresponsive: new Map(),
       authStatusCache: new Map(),
       alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
+      hashCheck: createHashCheck(clock.elapsed),
       deleted: new Set(),
       earlyVolumeFailedAt: new WeakMap(),
     };

@@ -8,7 +8,6 @@ import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { classifyLastExit } from '../../core/pods/exit-reasons.ts';
 import type { EtcdHashKv } from '../../ports/etcd.ts';
 import type { AlarmProbe } from '../context.ts';
-import { createHashCheck, type HashCheck, type HashCheckOptions } from './hash-check.ts';
 import { PROBE_RETRY_MS, PROBE_TTL_MS } from './probe-cache.ts';
 
 const HASH_DEADLINE_MS = 30_000;
@@ -21,7 +20,7 @@ const containerRunKey = ({ uid, container }: ObservedPod): string => `${uid}/${c
 const isCorruptionSuspected = (pods: readonly ObservedPod[]): boolean =>
   pods.some((pod) => reportsCorruption(pod) || classifyLastExit(pod)?.reason === 'DataDiffers');
 
-const createAlarmHashProbe = (elapsed: () => number): AlarmProbe => {
+export const createDataHashProbe = (elapsed: () => number): AlarmProbe => {
   const cache = new Map<string, CachedHashes>();
   return async (cluster, pods, clientOf, signal) => {
     if (!isCorruptionSuspected(pods)) {
@@ -62,10 +61,3 @@ const createAlarmHashProbe = (elapsed: () => number): AlarmProbe => {
     }));
   };
 };
-
-export type DataHashProbe = AlarmProbe & { readonly periodic: HashCheck };
-
-export const isDataHashProbe = (probe: AlarmProbe): probe is DataHashProbe => 'periodic' in probe;
-
-export const createDataHashProbe = (elapsed: () => number, options?: HashCheckOptions): DataHashProbe =>
-  Object.assign(createAlarmHashProbe(elapsed), { periodic: createHashCheck(elapsed, options) });

@@ -5,7 +5,8 @@ import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known } from '../../core/cluster/fact.ts';
 import type { HashVerdict, Observed } from '../../core/cluster/observed.ts';
 import type { EtcdHashKv, EtcdMemberStatus, EtcdMetrics } from '../../ports/etcd.ts';
-import { createHashCheck, type HashCheckContext, type HashCheckOptions } from './hash-check.ts';
+import type { HashCheckContext } from '../context.ts';
+import { createHashCheck, type HashCheckOptions } from './hash-check.ts';
 
 const RESYNC_MS = 10_000;
 const HOUR_MS = 3_600_000;
@@ -37,6 +38,8 @@ const setup = (options: HashCheckOptions, size = 3) => {
     asked: [] as number[],
     verdict: undefined as HashVerdict | undefined,
     clusters: ['demo'],
+    namespaceOf: (_cluster: string): string => base.namespace,
+    podUID: 'first',
     keys: 1n,
     metrics: { compactRevision: 5n, compaction: 'finished' } as Partial<EtcdMetrics>,
     hash: (_ordinal: number): Partial<EtcdHashKv> | Promise<never> => ({}),
@@ -62,12 +65,14 @@ const setup = (options: HashCheckOptions, size = 3) => {
         ...member,
         pods: member.pods.map((pod) => ({
           ...pod,
+          uid: lab.podUID,
           etcd: pod.etcd.known
             ? known({ ...pod.etcd.value, raftAppliedIndex: BigInt(now), ...lab.status(i, now) })
             : pod.etcd,
         })),
       }));
-      for (const cluster of lab.clusters) lab.verdict = check.poll(ctx, { ...base, members, cluster, now });
+      for (const cluster of lab.clusters)
+        lab.verdict = check.poll(ctx, { ...base, members, cluster, namespace: lab.namespaceOf(cluster), now });
       await setImmediate();
     }
   };
@@ -80,11 +85,11 @@ const setup = (options: HashCheckOptions, size = 3) => {
 const hashes =
   (...values: readonly number[]) =>
   (ordinal: number) => ({ hash: values[ordinal] ?? 0 });
+const large = { dbSizeInUse: 100n << 20n };
 const fleet = Array.from({ length: 1_000 }, (_, i) => `cluster-${i}`);
 
 describe('periodic scans', () => {
   type Case = readonly [name: string, given: Partial<ReturnType<typeof setup>>, results: string, size?: number];
-  const large = { dbSizeInUse: 100n << 20n };
   const thrice = (result: string): string => `${result} ${result} ${result}`;
   const cases: readonly Case[] = [
     ['confirm a difference', { hash: hashes(7, 8, 7) }, 'suspected differs'],
@@ -100,6 +105,11 @@ describe('periodic scans', () => {
     ['wait while versions are mixed', { status: (i) => ({ version: `3.5.${15 + i}` }) }, ''],
     ['skip a single member', {}, '', 1],
     ['read a large idle database', { status: () => large }, 'agreed'],
+    [
+      'spare a large database between two writes',
+      { status: (_, now) => ({ ...large, revision: BigInt(now) / 240_000n }) },
+      'too_large',
+    ],
     ['spare a large busy database', { status: (_, now) => ({ ...large, revision: BigInt(now) }) }, 'too_large'],
   ];
   for (const [name, given, results, size] of cases) {
@@ -127,10 +137,37 @@ describe('periodic scans', () => {
     assert.ok(lab.results.includes('agreed'));
   });
 
-  test('reach only two members at once, however many are due', async () => {
+  test('reach one member per namespace and two in all, however many are due', async () => {
     const lab = Object.assign(setup(SCANS), { clusters: fleet, hash: () => new Promise<never>(() => {}) });
     await lab.run(40_000);
+    assert.deepEqual(lab.asked, [1]);
+    lab.namespaceOf = (cluster) => cluster;
+    await lab.run(40_000);
     assert.deepEqual(lab.asked, [1, 1]);
+  });
+
+  /** Lets the first scan time out after a minute. */
+  const timeOut = async (clusters: readonly string[]) => {
+    const { promise, reject } = Promise.withResolvers<never>();
+    const lab = Object.assign(setup(SCANS), { clusters, hash: () => promise });
+    for (let ms = 0; ms < HOUR_MS && lab.asked.length === 0; ms += RESYNC_MS) await lab.run(RESYNC_MS);
+    await lab.run(50_000);
+    reject(new Error('timeout'));
+    return lab;
+  };
+
+  test('are not retried after a timeout', async () => {
+    const lab = await timeOut(['demo']);
+    await lab.run(HOUR_MS / 2);
+    assert.deepEqual(lab.results, ['failed']);
+  });
+
+  test('pause in a namespace whose member was slow', async () => {
+    const lab = await timeOut(fleet.slice(0, 30));
+    await lab.run(500_000);
+    assert.equal(lab.asked.length, 1);
+    await lab.run(100_000);
+    assert.ok(lab.asked.length > 1);
   });
 });
 
@@ -148,13 +185,36 @@ describe('compaction hashes', () => {
     test(`are not requested in compaction state ${compaction}, which would start a scan`, async () => {
       const lab = Object.assign(setup(COMPACTIONS), { metrics: { compactRevision: 5n, compaction } });
       await lab.run();
-      assert.deepEqual([lab.asked, lab.results[0]], [[], 'incomparable']);
+      assert.deepEqual([lab.asked, lab.results[0]], [[], compaction === 'none' ? 'incomparable' : undefined]);
     });
   }
 
   test('are not requested again after a member has scanned instead', async () => {
     const lab = Object.assign(setup(COMPACTIONS), { hash: () => ({ compactRevision: 5n }) });
     await lab.run();
+    assert.deepEqual(lab.asked, [1]);
+  });
+
+  test('of a large busy database are requested only once superseded, and confirmed without a scan', async () => {
+    const lab = Object.assign(setup({}), { hash: hashes(7, 8, 7) });
+    lab.status = (_, now) => ({ ...large, revision: BigInt(now) });
+    for (const [compactRevision, requests] of [
+      [5n, 0],
+      [6n, 3],
+      [7n, 6],
+    ] as const) {
+      lab.metrics = { ...lab.metrics, compactRevision };
+      await lab.run();
+      assert.equal(lab.asked.length, requests);
+    }
+    assert.deepEqual([lab.verdict?.revision, lab.verdict?.differing], [6n, ['demo-1-bbbbb']]);
+  });
+
+  test('do not lead to a scan if a restart interrupts them', async () => {
+    const lab = Object.assign(setup({}), { hash: () => new Promise<never>(() => {}) });
+    await lab.run(400_000);
+    Object.assign(lab, { podUID: 'second', metrics: { compactRevision: 0n } });
+    await lab.run(400_000);
     assert.deepEqual(lab.asked, [1]);
   });
 

@@ -6,14 +6,17 @@ import { createHash } from 'node:crypto';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { HashVerdict, Observed } from '../../core/cluster/observed.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
-import { canCompareHashes, evaluateHashes, recordedDifference } from '../../core/repair/hash-verdicts.ts';
+import {
+  canCompareHashes,
+  disputedMembers,
+  evaluateHashes,
+  recordedDifference,
+} from '../../core/repair/hash-verdicts.ts';
 import { type EtcdMemberStatus, MAX_HASHED_BYTES } from '../../ports/etcd.ts';
-import { type ControllerContext, clusterKey } from '../context.ts';
+import { clusterKey, type HashCheck, type HashCheckContext } from '../context.ts';
 import { isLeader, metricsURL } from './etcd-status.ts';
-import { fetchCompactionHashes, type HashSource, scanHashes } from './hash-rounds.ts';
-
-export type HashMethod = 'compaction' | 'scan';
-export type HashResult = 'agreed' | 'suspected' | 'differs' | 'no_majority' | 'incomparable' | 'too_large' | 'failed';
+import { createHashPermits } from './hash-permits.ts';
+import { fetchCompactionHashes, type HashMethod, type HashResult, type HashSource, scanHashes } from './hash-rounds.ts';
 
 export type HashCheckOptions = {
   /** How often to look for a new compaction and compare its hashes. Zero disables this. */
@@ -24,20 +27,12 @@ export type HashCheckOptions = {
   readonly onResult?: (method: HashMethod, result: HashResult) => void;
 };
 
-export type HashCheckContext = Pick<ControllerContext, 'probe' | 'log'> & {
-  readonly clientFactory: Pick<ControllerContext['clientFactory'], 'client'>;
-};
-
-export type HashCheck = {
-  /** Starts a round in the background if one is due, and returns the cluster's last confirmed verdict. */
-  poll(ctx: HashCheckContext, observed: Observed): HashVerdict | undefined;
-  /** When this process last found all members in agreement, in milliseconds since the epoch, by cluster key. */
-  lastAgreed(): ReadonlyMap<string, number>;
-};
-
-const MAX_CONCURRENT: Readonly<Record<HashMethod, number>> = { compaction: 16, scan: 2 };
-/** The largest database that is scanned while no client writes, or to confirm a difference. */
+/** The largest database that is scanned in a quiet cluster, or in one that is stalled for lack of a majority. */
 const MAX_SCANNED_BYTES = 1n << 30n;
+/** A cluster is quiet if its revision has not changed for this long. */
+const QUIET_MS = 300_000;
+/** A scan that took this long without a result is not retried, because every attempt delays clients. */
+const SLOW_SCAN_MS = 10_000;
 /** The delay before a round. It shows whether clients are writing, and lets a new compaction appear in the metrics. */
 const LEAD_MS = 8_000;
 const MAX_SCAN_ATTEMPTS = 3;
@@ -58,11 +53,13 @@ type Scheduled = {
 type Progress = {
   readonly containers: string;
   next?: Scheduled | undefined;
-  running?: AbortController | undefined;
+  running?: { readonly method: HashMethod; readonly controller: AbortController } | undefined;
   /** The last round, if it found a difference. */
   suspicion?: HashVerdict | undefined;
   /** The last compaction that needs no further round. */
   compacted?: bigint;
+  /** A compaction whose hashes could not be requested yet. */
+  deferred?: bigint | undefined;
   /** The Raft index at which there was no newer compaction. While it stands still, there cannot be one. */
   idleIndex?: bigint;
 };
@@ -71,8 +68,11 @@ type Tracked = {
   readonly key: string;
   readonly clusterID: string;
   readonly dueAt: Record<HashMethod, number>;
+  readonly firstPolledAt: number;
   polledAt: number;
   progress: Progress;
+  /** The highest revision, and when it was first seen. */
+  written: { readonly revision: bigint; readonly at: number };
   verdict?: HashVerdict;
   agreedAt?: number;
 };
@@ -99,6 +99,9 @@ const statuses = (s: ClusterState): readonly EtcdMemberStatus[] =>
 const lowestRevision = (s: ClusterState): bigint =>
   statuses(s).reduce((a, b) => (a.revision < b.revision ? a : b)).revision;
 
+const fitsIn = (s: ClusterState, bytes: bigint): boolean =>
+  statuses(s).every(({ dbSizeInUse }) => dbSizeInUse <= bytes);
+
 /** The leader comes last, so that a round that fails does not reach it. */
 const listSources = ({ ctx, s }: Scope, signal: AbortSignal): readonly HashSource[] =>
   s.occupied
@@ -117,19 +120,24 @@ const listSources = ({ ctx, s }: Scope, signal: AbortSignal): readonly HashSourc
 const differingRevisions = ({ s, progress }: Scope): readonly bigint[] =>
   [progress.suspicion, ...s.occupied.map(recordedDifference)].flatMap((found) => (found ? BigInt(found.revision) : []));
 
-const scheduleScan = ({ s, progress, options, elapsed }: Scope, attempt = 1): void => {
+const scheduleScan = ({ s, tracked, progress, options, elapsed }: Scope, attempt = 1): void => {
   if (options.scanMs === 0 || attempt > MAX_SCAN_ATTEMPTS) return;
-  progress.next = { method: 'scan', revision: lowestRevision(s), notBefore: elapsed() + LEAD_MS * attempt, attempt };
+  // A new process cannot tell yet whether a large database is quiet.
+  const earliest = fitsIn(s, MAX_HASHED_BYTES) ? 0 : tracked.firstPolledAt + QUIET_MS;
+  const notBefore = Math.max(earliest, elapsed()) + LEAD_MS * attempt;
+  progress.next = { method: 'scan', revision: lowestRevision(s), notBefore, attempt };
 };
 
 const findCompaction = async (scope: Scope, signal: AbortSignal): Promise<undefined> => {
   const { s, progress, elapsed } = scope;
   const index = statuses(s).find(({ memberId }) => memberId === s.leaderID)?.raftAppliedIndex;
   if (index === undefined || index === progress.idleIndex) return;
-  const revision = (await listSources(scope, signal).at(-1)?.metrics())?.compactRevision;
-  if (revision === undefined) throw new Error("the leader's metrics do not include a compact revision");
+  const latest = (await listSources(scope, signal).at(-1)?.metrics())?.compactRevision;
+  if (latest === undefined) throw new Error("the leader's metrics do not include a compact revision");
   // A compaction from before a difference was found can neither confirm nor refute it.
-  if ([progress.compacted ?? 0n, ...differingRevisions(scope)].some((seen) => revision <= seen))
+  const seen = [progress.compacted ?? 0n, ...differingRevisions(scope)];
+  const revision = [progress.deferred ?? latest, latest].find((one) => seen.every((old) => one > old));
+  if (revision === undefined || (progress.deferred === latest && !fitsIn(s, MAX_HASHED_BYTES)))
     progress.idleIndex = index;
   else progress.next = { method: 'compaction', revision, notBefore: elapsed() + LEAD_MS, attempt: 1 };
 };
@@ -153,22 +161,30 @@ const conclude = (scope: Scope, verdict: HashVerdict | undefined): HashResult =>
   return noMajority ? 'no_majority' : 'differs';
 };
 
-const compareCompaction = async (scope: Scope, { revision }: Scheduled, signal: AbortSignal): Promise<HashResult> => {
+const compareCompaction = async (
+  scope: Scope,
+  { revision }: Scheduled,
+  signal: AbortSignal,
+): Promise<HashResult | undefined> => {
   const { s, progress } = scope;
   const { compacted = 0n } = progress;
   // A request that fails is not repeated, because it may have started a scan.
   progress.compacted = revision;
-  const round = await fetchCompactionHashes(listSources(scope, signal), revision, signal);
+  const round = await fetchCompactionHashes(listSources(scope, signal), revision, fitsIn(s, MAX_HASHED_BYTES), signal);
   signal.throwIfAborted();
-  if (round === 'later') progress.compacted = compacted;
+  if (round === 'later') {
+    progress.compacted = compacted;
+    progress.deferred = revision;
+    return undefined;
+  }
   return conclude(scope, typeof round === 'string' ? undefined : evaluateHashes(s, round));
 };
 
 const compareScans = async (scope: Scope, { revision }: Scheduled, signal: AbortSignal): Promise<HashResult> => {
-  const { s } = scope;
+  const { s, tracked, elapsed } = scope;
   const isIdle = statuses(s).every((status) => status.revision === revision);
-  const limit = isIdle || differingRevisions(scope).length > 0 ? MAX_SCANNED_BYTES : MAX_HASHED_BYTES;
-  if (statuses(s).some(({ dbSizeInUse }) => dbSizeInUse > limit)) return 'too_large';
+  const isQuiet = elapsed() - tracked.written.at >= QUIET_MS;
+  if (!fitsIn(s, isQuiet || disputedMembers(s).length > 0 ? MAX_SCANNED_BYTES : MAX_HASHED_BYTES)) return 'too_large';
   // An idle cluster may be compacted at its current revision, for which only revision 0 bypasses the stored hash.
   const round = await scanHashes(listSources(scope, signal), isIdle ? 0n : lowestRevision(s), signal);
   signal.throwIfAborted();
@@ -177,22 +193,26 @@ const compareScans = async (scope: Scope, { revision }: Scheduled, signal: Abort
 
 /** Runs the scheduled round, or else looks for a compaction to schedule one for. */
 const runRound = async (scope: Scope): Promise<void> => {
-  const { ctx, tracked, progress, options } = scope;
+  const { ctx, tracked, progress, options, elapsed } = scope;
+  const startedAt = elapsed();
   const { next, suspicion } = progress;
   const method = next?.method ?? 'compaction';
   progress.next = undefined;
-  progress.running = new AbortController();
-  const { signal } = progress.running;
+  progress.running = { method, controller: new AbortController() };
+  const { signal } = progress.running.controller;
   const compare = method === 'scan' ? compareScans : compareCompaction;
   const work = next === undefined ? findCompaction(scope, signal) : compare(scope, next, signal);
   const result = await work.catch((error: unknown): HashResult => {
     ctx.log.debug({ cluster: tracked.key, method, message: String(error) }, 'data hashes not compared');
-    return 'failed';
+    return signal.aborted ? 'incomparable' : 'failed';
   });
   progress.running = undefined;
   if (result === undefined) return;
-  if (result === 'suspected' && (suspicion === undefined || method === 'compaction')) scheduleScan(scope);
-  else if (next?.method === 'scan' && ['suspected', 'incomparable', 'failed'].includes(result))
+  const mayRetry = elapsed() - startedAt < SLOW_SCAN_MS;
+  // A large database is left to the next compaction, which a pending scan would only delay.
+  const needsScan = method === 'scan' ? suspicion === undefined : fitsIn(scope.s, MAX_HASHED_BYTES);
+  if (result === 'suspected' && needsScan) scheduleScan(scope);
+  else if (next?.method === 'scan' && mayRetry && ['suspected', 'incomparable', 'failed'].includes(result))
     scheduleScan(scope, next.attempt + 1);
   options.onResult(method, result);
 };
@@ -202,12 +222,22 @@ const trackContainers = (tracked: Tracked, { members }: Observed): void => {
   const containers = members.flatMap(({ pods }) => pods.map(({ uid, container }) => `${uid}/${container.id}`)).join();
   const { progress } = tracked;
   if (containers === progress.containers) return;
-  progress.running?.abort();
+  progress.running?.controller.abort();
   tracked.progress = { containers };
   // An open question must not wait for the next regular scan. This also verifies a repair.
-  const isUnfinished = (progress.running ?? progress.next ?? progress.suspicion) !== undefined;
+  const isUnfinished = (progress.running ?? progress.next)?.method === 'scan' || progress.suspicion !== undefined;
   if (isUnfinished || members.some(({ status }) => status.dataDifference !== undefined)) tracked.dueAt.scan = 0;
 };
+
+const trackWrites = (tracked: Tracked, { members }: Observed): void => {
+  for (const { etcd } of members.flatMap(({ pods }) => pods))
+    if (etcd.known && etcd.value.revision > tracked.written.revision)
+      tracked.written = { revision: etcd.value.revision, at: tracked.polledAt };
+};
+
+/** Spares single members and clusters that are down, which stay due, from being classified twice per reconcile. */
+const severalRespond = ({ members }: Observed): boolean =>
+  members.filter(({ pods }) => pods.some(({ etcd }) => etcd.known)).length > 1;
 
 const isBusy = ({ quorum, defrags = [] }: Observed): boolean =>
   quorum?.status.operation !== undefined || defrags.some(({ status }) => status.phase === 'Running');
@@ -219,7 +249,10 @@ export const createHashCheck = (
   const options = { checkMs, scanMs, onResult };
   /** Ordered by `polledAt`. */
   const clusters = new Map<string, Tracked>();
-  const active = { compaction: new Set<Progress>(), scan: new Set<Progress>() };
+  const acquire = {
+    compaction: createHashPermits(elapsed, { total: 16, perNamespace: 4, pauseFactor: 0 }),
+    scan: createHashPermits(elapsed, { total: 2, perNamespace: 1, pauseFactor: 9 }),
+  };
 
   const forgetStale = (): void => {
     for (const { key, polledAt } of clusters.values()) {
@@ -233,7 +266,15 @@ export const createHashCheck = (
     let tracked = clusters.get(key);
     if (tracked?.clusterID !== clusterID) {
       const dueAt = { compaction: firstDue(checkMs), scan: firstDue(scanMs) };
-      tracked = { key, clusterID, dueAt, polledAt: 0, progress: { containers: '' } };
+      tracked = {
+        key,
+        clusterID,
+        dueAt,
+        firstPolledAt: elapsed(),
+        polledAt: 0,
+        written: { revision: 0n, at: elapsed() },
+        progress: { containers: '' },
+      };
     }
     tracked.polledAt = elapsed();
     clusters.delete(key);
@@ -247,7 +288,7 @@ export const createHashCheck = (
     const { next, running } = progress;
     const isDue =
       next === undefined ? observed.now >= Math.min(dueAt.compaction, dueAt.scan) : elapsed() >= next.notBefore;
-    if (!isDue || running !== undefined) return;
+    if (!isDue || running !== undefined || !severalRespond(observed)) return;
     const scope = { ctx, s: classify(observed), tracked, progress, options, elapsed };
     if (!canCompareHashes(scope.s)) return;
     if (next === undefined && dueAt.scan <= dueAt.compaction) {
@@ -255,11 +296,10 @@ export const createHashCheck = (
       scheduleScan(scope);
       return;
     }
-    const method = next?.method ?? 'compaction';
-    if (active[method].size >= MAX_CONCURRENT[method]) return;
-    active[method].add(progress);
+    const release = acquire[next?.method ?? 'compaction'](observed.namespace);
+    if (release === undefined) return;
     if (next === undefined) dueAt.compaction = nextDueTime(key, checkMs, observed.now);
-    void runRound(scope).finally(() => active[method].delete(progress));
+    void runRound(scope).finally(release);
   };
 
   return {
@@ -272,7 +312,8 @@ export const createHashCheck = (
         observed.now,
       );
       trackContainers(tracked, observed);
-      if (isBusy(observed)) tracked.progress.running?.abort();
+      trackWrites(tracked, observed);
+      if (isBusy(observed)) tracked.progress.running?.controller.abort();
       else startIfDue(ctx, observed, tracked);
       return tracked.verdict;
     },

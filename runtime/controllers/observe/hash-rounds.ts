@@ -1,6 +1,19 @@
 /** Fetches one hash from each member, one member at a time. See docs/design/repair.md#silent-corruption. */
 import type { EtcdHashKv, EtcdMemberClient, EtcdMetrics } from '../../ports/etcd.ts';
 
+export const HASH_METHODS = ['compaction', 'scan'] as const;
+export const HASH_RESULTS = [
+  'agreed',
+  'suspected',
+  'differs',
+  'no_majority',
+  'incomparable',
+  'too_large',
+  'failed',
+] as const;
+export type HashMethod = (typeof HASH_METHODS)[number];
+export type HashResult = (typeof HASH_RESULTS)[number];
+
 export type HashSource = {
   readonly name: string;
   readonly client: Pick<EtcdMemberClient, 'hashKv' | 'countKeys'>;
@@ -11,22 +24,26 @@ export type HashSource = {
 export type Round = ReadonlyMap<string, EtcdHashKv> | 'later' | 'unavailable';
 
 const SCAN_DEADLINE_MS = 60_000;
+const STORED_HASH_DEADLINE_MS = 5_000;
 
 /**
  * Fetches the hashes that the members computed while compacting at `revision`. A member that is asked for its latest
- * compaction and lacks the hash silently scans instead, so its metrics are checked first.
+ * compaction and lacks the hash silently scans instead, so its metrics are checked first. They cannot rule that out,
+ * so unless `mayScan` is set the round waits for a newer compaction, after which a missing hash is an error.
  */
 export const fetchCompactionHashes = async (
   sources: readonly HashSource[],
   revision: bigint,
+  mayScan: boolean,
   signal: AbortSignal,
 ): Promise<Round> => {
   const hashes = new Map<string, EtcdHashKv>();
   for (const { name, client, metrics } of sources) {
     const { compactRevision = 0n, compaction = 'none' } = await metrics();
-    if (compactRevision < revision || (compactRevision === revision && compaction === 'running')) return 'later';
+    const mustWait = !mayScan || compaction === 'running';
+    if (compactRevision < revision || (compactRevision === revision && mustWait)) return 'later';
     if (compaction === 'none') return 'unavailable';
-    const hash = await client.hashKv(revision, { signal });
+    const hash = await client.hashKv(revision, { signal, deadlineMs: STORED_HASH_DEADLINE_MS });
     // A stored hash carries the revision of the compaction before it, so this member has scanned after all.
     if (hash.compactRevision === revision) return 'unavailable';
     hashes.set(name, hash);

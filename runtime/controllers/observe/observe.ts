@@ -15,7 +15,6 @@ import { withTimeout } from '../../ports/clock.ts';
 import { withPresentedCertificates } from '../certificates/presented-certificates.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './cluster-objects.ts';
-import { isDataHashProbe } from './data-hashes.ts';
 import { observedDefrags } from './defrags.ts';
 import { isEarlyVolume, isPlaceholder, observedEarly } from './early-volumes.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './etcd-cluster.ts';
@@ -101,7 +100,7 @@ export const observe = async (ctx: ControllerContext, cluster: ClusterName, sign
   const observed = await withTimeout(ctx.clock, OBSERVE_TIMEOUT_MS, signal, (limited) =>
     observeCluster(ctx, cluster, limited),
   );
-  const hashVerdict = ctx.alarmProbes.find(isDataHashProbe)?.periodic.poll(ctx, observed);
+  const hashVerdict = ctx.hashCheck?.poll(ctx, observed);
   return hashVerdict === undefined ? observed : { ...observed, hashVerdict };
 };
 

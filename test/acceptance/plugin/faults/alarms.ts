@@ -9,7 +9,7 @@ type AlertCondition = 'Degraded' | 'Stalled';
 
 /** The faults that need not set `Degraded`, with the condition that they set instead. */
 const EXCEPTIONS: Readonly<Record<string, AlertCondition | 'none'>> = {
-  // No check compares the data of running members.
+  // This cluster is compared only once a day. silent-corruption.test.ts covers the detection.
   'A value is corrupted while the member runs': 'none',
   // The controller resolves these within seconds, and all members keep serving.
   'etcd lists an orphaned member': 'none',

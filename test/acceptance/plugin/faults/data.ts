@@ -154,6 +154,7 @@ export const dataFaults: Faults = {
     await writeMarker(ns, member);
     await corruptMarker(ns, member);
     await pause(15_000);
+    // If the daily scan happens to be due, this waits until the member has been replaced.
     await explains(NO_ACTION_NEEDED);
   },
   'A volume belongs to another cluster or member': async ({ ns, expectExplanation: explains }) => {
