@@ -428,6 +428,13 @@ export const REASONS = {
 
 export type Reason = keyof typeof REASONS;
 
+/** Reasons for which a condition is temporarily False although nothing is wrong. */
+export const TRANSIENT_REASONS: ReadonlySet<string> = new Set([
+  'BackupPending',
+  'ArchivePending',
+  'CaChanging',
+] satisfies Reason[]);
+
 /** Reasons that only report a state. Every other reason has a remedy in `kubectl etcd explain`, which the compiler checks. */
 export type InformationalReason = Extract<
   Reason,

@@ -42,6 +42,8 @@ const identity = process.env.POD_NAME ?? `${hostname()}-${process.pid}`;
 
 let lease: ShardLease | undefined;
 let controller: Controller | undefined;
+/** A replica that could never lead must not replace one that does. */
+let hasReadLease = false;
 let leading = false;
 let stopping = false;
 
@@ -53,7 +55,7 @@ const check = (problem: string | undefined, ok: string): CheckResult => ({
 const endpoints: Endpoints = {
   livez: () => check(controller?.stuck(), 'ok'),
   readyz: () => {
-    const problem = controller?.unready() ?? (lease === undefined ? 'starting' : undefined);
+    const problem = controller?.unready() ?? (hasReadLease ? undefined : 'the Lease has not been read yet');
     return check(stopping ? 'stopping' : problem, leading ? 'ok, leading' : 'ok, standing by');
   },
   metrics: async () => {
@@ -95,7 +97,10 @@ lease = contendForShard({
   name: options.leaseName,
   count: options.shards,
   identity,
-  onIncident: (incident) => log.info(incident, 'lease'),
+  onIncident: (incident) => {
+    hasReadLease ||= incident.what !== 'failed';
+    log.info(incident, 'lease');
+  },
 });
 lease.signal.addEventListener('abort', () => void stop('lease lost'));
 

@@ -85,7 +85,7 @@ describe('a running cluster', () => {
     assert.deepEqual(rollout([memory('1Gi')], [memory('2Gi')]), { atOnce: undefined, nextEdit: change });
   });
 
-  test('gets it immediately with existing: Change', () => {
+  test('gets it in waves with existing: Change', () => {
     const next = memory('2Gi', { existing: 'Change' });
     assert.deepEqual(rollout([memory('1Gi')], [next]), { atOnce: change, nextEdit: undefined });
   });

@@ -58,7 +58,7 @@ export const formatReport = ({ objects, namespacesWithoutLabels, summary }: Repo
     count === 0 ? [] : [`${count} ${count === 1 ? 'changes' : 'change'} ${when}`];
   const counts = [
     `${pluralize(summary.objects, 'object')}, ${pluralize(policies, 'policy', 'policies')}: ${refused} refused, ${broken} broken`,
-    ...changing(changeAtOnce, `immediately (${formatRestarts(restarts)})`),
+    ...changing(changeAtOnce, `in waves (${formatRestarts(restarts)})`),
     ...changing(changeWithNextEdit, 'with the next edit'),
   ];
   const unknown = namespacesWithoutLabels.map(formatName).join(', ');
@@ -77,7 +77,7 @@ const formatObject = (line: Line): string => {
     ...formatGiven(line.given),
     ...perPolicy('if enforced, refused by', line.audited.refused),
     ...perPolicy('if enforced, set by', line.audited.given),
-    ...formatChange('changes immediately', line.atOnce),
+    ...formatChange('changes in waves', line.atOnce),
     ...formatChange('changes with the next edit', line.nextEdit),
   ];
   const kind = line.kind === 'EtcdCluster' ? '' : ` (${formatName(line.kind)})`;

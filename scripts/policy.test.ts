@@ -115,7 +115,7 @@ const runWithInput = (input: string, ...args: string[]) => {
 
 const run = (...args: string[]) => runWithInput('', ...args);
 
-test('the command reports how a policy affects the clusters in a directory, and what changes immediately', () => {
+test('the command reports how a policy affects the clusters in a directory, and what changes in waves', () => {
   assert.deepEqual(run('--claims', 'claims', '--policies', 'next', '--was', 'was'), {
     status: 1,
     stdout: `bank/quiet
@@ -123,11 +123,11 @@ test('the command reports how a policy affects the clusters in a directory, and 
 shop/demo
   refused by free: spec.replicas 3 (allowed: 1)
   set by free: resources.limits.memory
-  changes immediately: resources.limits.memory (3 members restart)
+  changes in waves: resources.limits.memory (3 members restart)
 shop/once (EtcdSnapshot)
   refused by free: S3 identity Node (allowed: Secret)
 No Namespace object found, treated as unlabeled: bank
-3 objects, 1 policy: 2 refused, 0 broken; 1 changes immediately (3 members restart); 1 changes with the next edit
+3 objects, 1 policy: 2 refused, 0 broken; 1 changes in waves (3 members restart); 1 changes with the next edit
 `,
     stderr: '',
   });

@@ -56,6 +56,14 @@ spec:
           annotations:
             summary: The rollout of EtcdPolicy {{ $labels.policy }} has stopped, because updated clusters have failed
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdpolicyrolloutstopped
+        - alert: EtcdRolloutsQueued
+          expr: max(etcd_operator_cluster_conditions{type="Progressing",reason="RolloutQueued"}) >= max(etcd_operator_cluster_conditions{type="Progressing",reason="RolloutQueued"} offset 15m)
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} etcd clusters are waiting to roll out a change, and the queue is not shrinking"
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdrolloutsqueued
         - alert: EtcdChangeUnfinished
           expr: max(etcd_operator_oldest_change_seconds) > 1800
           labels:

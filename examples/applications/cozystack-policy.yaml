@@ -6,8 +6,9 @@ metadata:
   name: cozystack
 spec:
   mode: Enforce
-  # Also applies to running clusters, and restarts no member.
+  # Also applies to running clusters. It restarts no member, so all of them can get it at once.
   existing: Change
+  rollout: {maxConcurrent: 10000}
   match:
     namespaces:
       matchExpressions:

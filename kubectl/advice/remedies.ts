@@ -207,7 +207,7 @@ const GROUPS = [
         command: kubectl(`get etcdquorums -A -l ${LABELS.rollingOut}`, null),
       },
     ],
-    page: 'docs/guides/large-fleets.md#changes-to-many-clusters',
+    page: 'docs/runbooks/change-stuck.md#rollouts-are-queued',
   },
   {
     reasons: ['DeadlineExceeded'],

@@ -1,10 +1,12 @@
 /** Summarizes a cluster's conditions as a state and one sentence. */
+
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { pluralize } from '../../api/pluralize.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { TRANSIENT_REASONS } from '../../api/reasons.ts';
 import { adoptedMembers } from './adopted.ts';
 import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
 
@@ -113,9 +115,6 @@ export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: Et
   if (hasUnobservedEdit(etcdCluster) && all.get('Progressing')?.status !== 'True') all.set('Progressing', SPEC_CHANGED);
   return all as Conditions;
 };
-
-/** Reasons for which a condition is temporarily False although nothing is wrong. */
-const TRANSIENT_REASONS = new Set<string>(['BackupPending', 'ArchivePending', 'CaChanging'] satisfies Reason[]);
 
 /**
  * Conditions unrelated to members that need attention soon when False. Crossplane sets `Synced` to False when it cannot

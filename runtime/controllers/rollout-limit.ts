@@ -9,7 +9,7 @@ import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import { wait } from '../core/cluster/rule.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
-import { isRolloutOver } from '../core/updates/rollout.ts';
+import { isRolloutOver, mayNeedRollout } from '../core/updates/rollout.ts';
 import type { Kube } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds, type RolloutLimit } from './context.ts';
 
@@ -42,7 +42,7 @@ export const createRolloutLimit = (
       if (!isAction(step) && isRolloutOver(clusterState)) await writePermit(decision, null, signal);
       return check();
     }
-    if (rule !== 'rollOut' || !isAction(step)) return check();
+    if (rule !== 'rollOut' || !isAction(step) || mayNeedRollout(clusterState)) return check();
     if (quorums.list().filter(hasPermit).length + reserved >= limit) return { ...decision, step: QUEUED };
     reserved += 1;
     try {

@@ -276,6 +276,13 @@ const cases: readonly Case[] = [
     harmless: { 'etcd_operator_policy_rollout_stopped{policy="gold"}': '_x10 1x2 stale' },
   },
   {
+    alert: 'EtcdRolloutsQueued',
+    problem: { 'etcd_operator_cluster_conditions{type="Progressing",reason="RolloutQueued"}': '_x10 7x40' },
+    firesAfter: 30,
+    summary: '7 etcd clusters are waiting to roll out a change, and the queue is not shrinking',
+    harmless: { 'etcd_operator_cluster_conditions{type="Progressing",reason="RolloutQueued"}': '90-1x50' },
+  },
+  {
     alert: 'EtcdOperatorFailing',
     problem: { 'etcd_operator_passes_total{outcome="failed"}': '0x9 0+1x30' },
     firesAfter: 16,

@@ -16,6 +16,13 @@ const withOnePermit = async (t: TestContext, spec = {}): Promise<Harness> => {
   return harness;
 };
 
+const givePermitAway = (harness: Harness): void => {
+  harness.store.put(resources.etcdquorums, {
+    metadata: { name: 'other', namespace: NAMESPACE, labels: { [LABELS.rollingOut]: '' } },
+    spec: { replicas: 3, version: '3.6.16', medium: '' },
+  });
+};
+
 const podUIDs = ({ pods }: Harness): string[] => pods.map(({ metadata }) => metadata.uid);
 const hasPermit = ({ quorum }: Harness): boolean => quorum?.metadata.labels?.[LABELS.rollingOut] !== undefined;
 const progress = ({ quorum }: Harness) =>
@@ -28,10 +35,7 @@ for (const [what, spec] of [
 ] as const) {
   test(`a rollout of ${what} waits for the permit of another cluster, without missing its deadline`, async (t) => {
     const harness = await withOnePermit(t, { ...spec, progressDeadlineSeconds: 120 });
-    harness.store.put(resources.etcdquorums, {
-      metadata: { name: 'other', namespace: NAMESPACE, labels: { [LABELS.rollingOut]: '' } },
-      spec: { replicas: 3, version: '3.6.16', medium: '' },
-    });
+    givePermitAway(harness);
     const before = podUIDs(harness);
     harness.edit(CHANGE);
     await harness.advance(150_000);
@@ -62,5 +66,15 @@ test('a cluster whose member does not come back keeps its permit, also across a 
   assert.ok(hasPermit(harness));
   harness.kubelet.makeUnschedulable(undefined);
   await harness.settled();
+  assert.ok(!hasPermit(harness));
+});
+
+test('a full database gets its higher quota without a permit', async (t) => {
+  const harness = await withOnePermit(t, { replicas: 1, version: '3.5.35', options: { quotaBackendBytes: 1 } });
+  givePermitAway(harness);
+  const [before] = podUIDs(harness);
+  harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'NOSPACE');
+  harness.edit({ options: { quotaBackendBytes: 100_000_000 } });
+  await harness.until((now) => podUIDs(now)[0] !== before, 'the member restarts');
   assert.ok(!hasPermit(harness));
 });

@@ -18,6 +18,11 @@ const STATES = {
   rejected: { Ready: 'True', Stalled: 'True' },
   late: { Ready: 'False', Progressing: 'False DeadlineExceeded' },
   suspended: { Ready: 'False', Progressing: 'False ClusterSuspended' },
+  unpatched: { Ready: 'True', Accepted: 'False PolicyBroken' },
+  'without backups': { Ready: 'True', BackupHealthy: 'False' },
+  'degraded and suspended': { Ready: 'False', Degraded: 'True', Progressing: 'False ClusterSuspended' },
+  ignored: { Ready: 'True', Synced: 'False ReconcilePaused' },
+  unrendered: { Ready: 'True', Synced: 'False', Accepted: 'Unknown FatalError' },
   unconfirmed: { Ready: 'True', Synced: 'Unknown' },
 };
 
@@ -107,7 +112,14 @@ test('a cluster makes room for the next only after it has the change and has sta
   );
 });
 
-for (const failure of ['degraded', 'rejected', 'late'] as const) {
+for (const failure of [
+  'degraded',
+  'rejected',
+  'late',
+  'unpatched',
+  'without backups',
+  'degraded and suspended',
+] as const) {
   test(`the rollout stops while an updated cluster is ${failure}, and continues when it has recovered`, async (t) => {
     const { report, waveAfter, stoppedBy, metric } = await setup(t);
     await waveAfter(0);
@@ -129,18 +141,24 @@ test('a tolerated failure takes no place in the wave, but still gets corrections
   assert.equal(await waveAfter(0), 'abc');
 });
 
-test('clusters that were unhealthy before go last, are limited too, and stop nothing', async (t) => {
+test('clusters that were unhealthy before have their own places, keep them for a limited time, and stop nothing', async (t) => {
   const { report, waveAfter, stoppedBy } = await setup(t);
   for (const name of 'acd') report(name, 'degraded', 'waiting');
   report('b', 'suspended', 'waiting');
-  assert.equal(await waveAfter(0), 'e');
-  report('e', 'ready');
-  assert.equal(await waveAfter(30), 'ab');
+  assert.equal(await waveAfter(0), 'abe');
   report('a', 'degraded');
   report('b', 'suspended');
-  assert.deepEqual([await waveAfter(600), stoppedBy()], ['ac', undefined]);
-  report('e', 'ready', 'waiting');
-  assert.equal(await waveAfter(0), 'ace');
+  assert.equal(await waveAfter(30), 'ace');
+  assert.deepEqual([await waveAfter(570), stoppedBy()], ['cde', undefined]);
+});
+
+test('a cluster waits while its health is unknown, and pausing Crossplane for it holds up no other', async (t) => {
+  const { report, waveAfter } = await setup(t);
+  report('a', 'unrendered', 'waiting');
+  report('b', 'restarting', 'waiting');
+  assert.equal(await waveAfter(0), 'cd');
+  report('c', 'ignored', 'waiting');
+  assert.equal(await waveAfter(0), 'de');
 });
 
 test('maxConcurrent: 0 pauses a rollout, and existing: Keep ends it', async (t) => {

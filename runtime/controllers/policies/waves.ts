@@ -6,7 +6,7 @@ import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { formatPolicyWaves, type PolicyWaves, readPolicyWaves } from '../../../api/policy-wave.ts';
 import type { WatchCache } from '../../adapters/kube/watch-cache.ts';
-import { changesExisting, planWave, type ReadySince } from '../../core/policies/waves.ts';
+import { changesExisting, type PassingSince, planWave } from '../../core/policies/waves.ts';
 import { sleep } from '../../ports/clock.ts';
 import { isKubeError, resources, type Stored } from '../../ports/kube.ts';
 import { type ControllerContext, clusterKey, FIELD_MANAGER, kinds } from '../context.ts';
@@ -22,7 +22,7 @@ export type WaveContext = Pick<ControllerContext, 'kube' | 'clock' | 'log'> & {
 };
 
 /** By policy UID and generation, because every edit has to prove itself anew. */
-export type WaveMemory = ReadonlyMap<string, ReadySince>;
+export type WaveMemory = ReadonlyMap<string, PassingSince>;
 
 const POLL_MS = 2_000;
 const MAX_NAMED_CLUSTERS = 10;
@@ -83,7 +83,7 @@ export const advanceWaves = async (ctx: WaveContext, memory: WaveMemory, signal:
   if (!caches.policies.hasSynced() || !caches.claims.hasSynced()) return memory;
   const clusters = affectedClusters(ctx);
   const wavesByCluster = new Map(clusters.map(({ key, waves }) => [key, waves]));
-  const remembered = new Map<string, ReadySince>();
+  const remembered = new Map<string, PassingSince>();
   const stoppedBy = new Map<string, readonly string[]>();
   for (const policy of caches.policies.list().filter(changesExisting)) {
     const { name, uid, generation } = policy.metadata;
@@ -92,7 +92,7 @@ export const advanceWaves = async (ctx: WaveContext, memory: WaveMemory, signal:
     const plan = planWave(policy, observed, memory.get(version) ?? new Map(), clock.elapsed());
     for (const key of plan.leave) wavesByCluster.get(key)?.delete(name);
     for (const { key, as } of plan.join) wavesByCluster.get(key)?.set(name, as);
-    remembered.set(version, plan.readySince);
+    remembered.set(version, plan.passingSince);
     stoppedBy.set(name, plan.stoppedBy);
   }
   const report = (error: unknown): void => {

@@ -7,9 +7,12 @@ import type { ConditionType } from '../../../api/conditions.ts';
 import type { EtcdClusterStatus } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { JoinedAs } from '../../../api/policy-wave.ts';
-import type { Reason } from '../../../api/reasons.ts';
+import { type Reason, TRANSIENT_REASONS } from '../../../api/reasons.ts';
 
-export const WAVE_DEFAULTS = { maxConcurrent: 10, maxFailed: 0, minReadySeconds: 30 } as const;
+/** How long a cluster that was unhealthy anyway keeps its place if the change does not make it ready. */
+const UNHEALTHY_TIMEOUT_MS = 600_000;
+
+const WAVE_DEFAULTS = { maxConcurrent: 10, maxFailed: 0, minReadySeconds: 30 } as const;
 
 export type WaveCluster = {
   /** `namespace/name`. */
@@ -19,13 +22,13 @@ export type WaveCluster = {
   readonly joinedAs: JoinedAs | undefined;
 };
 
-/** When each cluster in the wave was first seen ready with the change, in monotonic milliseconds. */
-export type ReadySince = ReadonlyMap<string, number>;
+/** Since when each cluster in the wave has had the change and shown no harm, in monotonic milliseconds. */
+export type PassingSince = ReadonlyMap<string, number>;
 
 export type WavePlan = {
   readonly join: readonly { readonly key: string; readonly as: JoinedAs }[];
   readonly leave: readonly string[];
-  readonly readySince: ReadySince;
+  readonly passingSince: PassingSince;
   /** The failed clusters, if there are more than the policy tolerates. */
   readonly stoppedBy: readonly string[];
 };
@@ -39,51 +42,76 @@ const conditionOf = ({ status }: WaveCluster, type: ConditionType<'EtcdCluster'>
 const is = (cluster: WaveCluster, type: ConditionType<'EtcdCluster'>): boolean =>
   conditionOf(cluster, type)?.status === 'True';
 
+/** The owner has set Crossplane's `paused` annotation. */
+const isIgnored = (cluster: WaveCluster): boolean => conditionOf(cluster, 'Synced')?.reason === 'ReconcilePaused';
+
+/** Whether the conditions are current. Crossplane sets those of the functions to Unknown when it cannot run them. */
+const isReported = (cluster: WaveCluster): boolean =>
+  !isIgnored(cluster) &&
+  (['Synced', 'Accepted'] as const).every((type) => conditionOf(cluster, type)?.status !== 'Unknown');
+
 const hasProblem = (cluster: WaveCluster): boolean =>
   is(cluster, 'Degraded') ||
   is(cluster, 'Stalled') ||
-  conditionOf(cluster, 'Synced')?.status === 'False' ||
-  conditionOf(cluster, 'Progressing')?.reason === ('DeadlineExceeded' satisfies Reason);
+  conditionOf(cluster, 'Progressing')?.reason === ('DeadlineExceeded' satisfies Reason) ||
+  (['Synced', 'Accepted', 'BackupHealthy', 'CertificatesValid'] as const)
+    .map((type) => conditionOf(cluster, type))
+    .some(
+      (found) =>
+        found?.status === 'False' && found.reason !== 'ReconcilePaused' && !TRANSIENT_REASONS.has(found.reason),
+    );
 
 /** A paused or suspended cluster restarts no member, so it says nothing about the change. */
 const isIdle = (cluster: WaveCluster): boolean =>
   cluster.status.phase === 'Paused' ||
   conditionOf(cluster, 'Progressing')?.reason === ('ClusterSuspended' satisfies Reason);
 
-const isHealthy = (cluster: WaveCluster): boolean => is(cluster, 'Ready') && !hasProblem(cluster) && !isIdle(cluster);
+/** Undefined while the cluster is busy with another change, which ends in one of the two states. */
+const stateOf = (cluster: WaveCluster): JoinedAs | undefined => {
+  if (!isReported(cluster)) return undefined;
+  if (hasProblem(cluster) || isIdle(cluster)) return 'Unhealthy';
+  return is(cluster, 'Ready') ? 'Healthy' : undefined;
+};
 
-/** A cluster need not lose a warning that it already had. */
-const hasComeBack = (cluster: WaveCluster): boolean =>
-  is(cluster, 'Synced') &&
-  (isIdle(cluster) || (cluster.joinedAs === 'Healthy' ? isHealthy(cluster) : is(cluster, 'Ready')));
+const isAtRest = (cluster: WaveCluster): boolean => is(cluster, 'Ready') || isIdle(cluster);
+
+const showsNoHarm = (cluster: WaveCluster): boolean =>
+  isReported(cluster) && (cluster.joinedAs === 'Unhealthy' || (isAtRest(cluster) && !hasProblem(cluster)));
 
 const keysOf = (clusters: readonly WaveCluster[]): string[] => clusters.map(({ key }) => key).sort();
 
 export const planWave = (
   { metadata: { name = '' }, spec }: EtcdPolicy,
   clusters: readonly WaveCluster[],
-  readyBefore: ReadySince,
+  passingBefore: PassingSince,
   now: number,
 ): WavePlan => {
   const { maxConcurrent, maxFailed, minReadySeconds } = { ...WAVE_DEFAULTS, ...spec.rollout };
   const lacksChange = ({ status }: WaveCluster): boolean => Object.hasOwn(status.policy?.waiting ?? {}, name);
+  const since = ({ key }: WaveCluster): number => passingBefore.get(key) ?? now;
   const inWave = clusters.filter(({ joinedAs }) => joinedAs !== undefined);
-  const updated = inWave.filter((cluster) => !lacksChange(cluster) && hasComeBack(cluster));
-  const readySince = new Map(updated.map(({ key }) => [key, readyBefore.get(key) ?? now]));
-  const leave = [...readySince].filter(([, since]) => now - since >= minReadySeconds * 1_000).map(([key]) => key);
+  const passing = inWave.filter((cluster) => !lacksChange(cluster) && showsNoHarm(cluster));
+  const passingSince = new Map(passing.map((cluster) => [cluster.key, since(cluster)]));
+  const leave = keysOf([
+    ...passing.filter(
+      (cluster) => now - since(cluster) >= (isAtRest(cluster) ? minReadySeconds * 1_000 : UNHEALTHY_TIMEOUT_MS),
+    ),
+    ...inWave.filter((cluster) => isIgnored(cluster) && (cluster.joinedAs === 'Unhealthy' || !hasProblem(cluster))),
+  ]);
 
-  const staying = (as: JoinedAs) => inWave.filter(({ key, joinedAs }) => joinedAs === as && !leave.includes(key));
-  const failed = staying('Healthy').filter(hasProblem);
-  if (failed.length > maxFailed) return { join: [], leave, readySince, stoppedBy: keysOf(failed) };
+  const staying = inWave.filter(({ key }) => !leave.includes(key));
+  const failed = staying.filter((cluster) => cluster.joinedAs === 'Healthy' && hasProblem(cluster));
+  if (failed.length > maxFailed) return { join: [], leave, passingSince, stoppedBy: keysOf(failed) };
 
-  const waiting = clusters.filter((cluster) => cluster.joinedAs === undefined && lacksChange(cluster));
-  const healthy = waiting.filter(isHealthy);
-  const updating = staying('Healthy').length - failed.length;
-  // Unhealthy clusters go last and have their own limit, because they may stay in the wave for good.
-  const [as, candidates, taken] =
-    healthy.length + updating > 0
-      ? (['Healthy', healthy, updating] as const)
-      : (['Unhealthy', waiting, staying('Unhealthy').length] as const);
-  const next = keysOf(candidates).slice(0, Math.max(0, maxConcurrent - taken));
-  return { join: next.map((key) => ({ key, as })), leave, readySince, stoppedBy: [] };
+  // Unhealthy clusters have their own places, because the change may be their cure, and they must not delay the rest.
+  const join = (['Healthy', 'Unhealthy'] as const).flatMap((as) => {
+    const taken = staying.filter((cluster) => cluster.joinedAs === as && !failed.includes(cluster)).length;
+    const waiting = clusters.filter(
+      (cluster) => cluster.joinedAs === undefined && lacksChange(cluster) && stateOf(cluster) === as,
+    );
+    return keysOf(waiting)
+      .slice(0, Math.max(0, maxConcurrent - taken))
+      .map((key) => ({ key, as }));
+  });
+  return { join, leave, passingSince, stoppedBy: [] };
 };

@@ -35,10 +35,12 @@ const correctedConditions = (
   );
   const values = new Map<string, Value | undefined>(copied.map((type) => [type, find(actual, type)]));
   // Crossplane's own error says more.
-  if (find(shown, 'Synced')?.status !== 'False') values.set('Synced', UNRESPONSIVE);
+  const own = find(shown, 'Synced');
+  const synced = own?.status === 'False' ? own : UNRESPONSIVE;
+  values.set('Synced', synced);
   // Ready also promises that the members match the spec, which only the functions can confirm.
   if (find(actual, 'Ready')?.status !== 'True') values.set('Ready', find(actual, 'Ready'));
-  else if (find(shown, 'Ready')?.status !== 'True') values.set('Ready', UNRESPONSIVE);
+  else if (find(shown, 'Ready')?.status !== 'True') values.set('Ready', { ...synced, status: 'Unknown' });
   return values;
 };
 

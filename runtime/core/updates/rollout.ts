@@ -3,6 +3,7 @@
 import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { activeAlarms } from '../cluster/alarms.ts';
 import { oldMemberStatuses } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -153,6 +154,10 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
   );
   return next !== undefined && s.occupied.every((slot) => hasSameTemplate(slot, next)) ? next : undefined;
 };
+
+/** Whether a pending change may be what ends an outage, such as a higher quota for a full database. */
+export const mayNeedRollout = (s: ClusterState): boolean =>
+  activeAlarms(s).length > 0 || s.occupied.some(needsRolloutToServe);
 
 /** Whether every member serves with its current settings, or the cluster is paused. */
 export const isRolloutOver = (s: ClusterState): boolean =>
