@@ -75,7 +75,7 @@ export const createDependencies = async (
   const alphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
   const etcd = createEtcdClients();
   const agentImage =
-    options.agentImage ?? (await readOwnImage(kube, { namespace: access.namespace, pod: process.env.POD_NAME }));
+    options.agentImage ?? (await readOwnImage(kube, clock, { namespace: access.namespace, pod: process.env.POD_NAME }));
   const onIncident = ({ resource, what }: WatchIncident): void => metrics.watchIncidents.inc({ resource, what });
   const secrets = createNamedSecrets({ kube, onIncident });
   const userSecrets = createNamedSecrets({ kube, onIncident });

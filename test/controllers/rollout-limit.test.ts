@@ -69,12 +69,12 @@ test('a cluster whose member does not come back keeps its permit, also across a 
   assert.ok(!hasPermit(harness));
 });
 
-test('a full database gets its higher quota without a permit', async (t) => {
+test('a full database needs no permit, because the change may be its cure', async (t) => {
   const harness = await withOnePermit(t, { replicas: 1, version: '3.5.35', options: { quotaBackendBytes: 1 } });
   givePermitAway(harness);
   const [before] = podUIDs(harness);
   harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'NOSPACE');
-  harness.edit({ options: { quotaBackendBytes: 100_000_000 } });
+  harness.edit(CHANGE);
   await harness.until((now) => podUIDs(now)[0] !== before, 'the member restarts');
   assert.ok(!hasPermit(harness));
 });
