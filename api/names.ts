@@ -67,6 +67,8 @@ export const LABELS = {
 } as const;
 
 export const ROLE_VOTER = 'voter';
+/** Role of a voter that is closed to clients until it is verified again. The PodDisruptionBudget still protects it. */
+export const ROLE_UNVERIFIED = 'unverified';
 /** Role of an old member's Pod that is about to be removed, so that it receives no new clients. */
 export const ROLE_LEAVING = 'leaving';
 /** A role that no Pod has. The external Service selects it to keep its address without routing to any member. */
@@ -339,7 +341,7 @@ export const memberSelector = (cluster: string): Record<string, string> => ({
   [LABELS.cluster]: cluster,
 });
 
-/** Selects the members that may serve clients. Used by the client Service and the PodDisruptionBudget. */
+/** Selects the members that may serve clients. The PodDisruptionBudget also selects {@link ROLE_UNVERIFIED}. */
 export const voterSelector = (cluster: string): Record<string, string> => ({
   ...memberSelector(cluster),
   [LABELS.role]: ROLE_VOTER,

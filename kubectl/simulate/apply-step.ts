@@ -147,9 +147,7 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
     case 'Configure':
       return mapPods(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
     case 'SetBudget':
-      return observed.quorum === undefined
-        ? undefined
-        : withBudget(observed, step.minAvailable, step.alwaysEvictUnhealthy);
+      return observed.quorum === undefined ? undefined : withBudget(observed, step.minAvailable);
     case 'WriteMetadata': {
       const uids = new Set([...step.pods, ...step.volumes].map(({ uid }) => uid));
       return mapMembers(observed, ({ templateHash, restartHash, spec, ...member }) => {
@@ -196,7 +194,7 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
   }
 };
 
-const withBudget = (observed: Observed, minAvailable: number | undefined, alwaysEvictUnhealthy: boolean): Observed => {
+const withBudget = (observed: Observed, minAvailable: number | undefined): Observed => {
   const { quorum, cluster } = observed;
   if (quorum === undefined) return observed;
   const extra = quorum.spec.additionalMetadata;
@@ -213,7 +211,6 @@ const withBudget = (observed: Observed, minAvailable: number | undefined, always
             deleting: false,
             controllerUID: quorum.controllerUID,
             minAvailable,
-            alwaysEvictUnhealthy,
             metadata: extra === undefined ? undefined : metadataRecord(extra),
           },
   };

@@ -7,6 +7,9 @@ import {
   adoptedVoterSelector,
   clusterLabels,
   GROUP,
+  LABELS,
+  ROLE_UNVERIFIED,
+  ROLE_VOTER,
   voterSelector,
 } from '../../api/names.ts';
 import type { StepOf } from '../core/cluster/steps.ts';
@@ -55,6 +58,7 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
     return DONE;
   }
   const selector = quorum?.status.takingOver?.statefulSet === undefined ? voterSelector : adoptedVoterSelector;
+  const { [LABELS.role]: _role, ...matchLabels } = selector(name);
   const extra = quorum?.spec.additionalMetadata;
   const applied = extra === undefined ? {} : { [ANNOTATIONS.metadata]: metadataRecord(extra) };
   const isUserKey = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
@@ -84,8 +88,13 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
           // Must be an integer. With a percentage or maxUnavailable, Kubernetes reads the expected number of Pods from
           // their controller's /scale subresource, which would have to count only voters.
           minAvailable: step.minAvailable,
-          selector: { matchLabels: selector(name) },
-          unhealthyPodEvictionPolicy: step.alwaysEvictUnhealthy ? 'AlwaysAllow' : 'IfHealthyBudget',
+          // A voter that restarts during a quorum loss cannot be verified until quorum returns, which may depend on it.
+          selector: {
+            matchLabels,
+            matchExpressions: [{ key: LABELS.role, operator: 'In', values: [ROLE_VOTER, ROLE_UNVERIFIED] }],
+          },
+          // Without quorum no member is ready, so AlwaysAllow would let a drain evict all of them.
+          unhealthyPodEvictionPolicy: 'IfHealthyBudget',
         },
       },
       { fieldManager: FIELD_MANAGER, force: true, signal },

@@ -1,13 +1,14 @@
 /** Drains nodes while members are not ready, with and without quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LABELS } from '../../api/names.ts';
+import { LABELS, ROLE_VOTER, voterSelector } from '../../api/names.ts';
 import type { Faults, NodeName } from '../cluster/cluster.ts';
-import { etcdCluster, inMemory, OLDER_VERSION, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
+import { etcdCluster, inMemory, OLDER_VERSION, podOf, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { assertSingleCluster } from '../e2e/identity.ts';
 import { allKinds, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 import { withoutRuntime } from '../e2e/runtime.ts';
+import { killEtcd } from '../e2e/volume.ts';
 
 const NODES: readonly NodeName[] = ['n1', 'n2', 'n3'];
 const WAIT = { deadlineMs: 120_000 };
@@ -75,6 +76,35 @@ test(
     for (const name of names) await waitForHealthy(ns, name, 3);
     await ready(ns, 'disk', WAIT);
     assert.deepEqual(await assertSingleCluster(ns, 'disk', 3), before);
+  }),
+);
+
+test(
+  'voters that restart during a quorum loss stay protected, also if an earlier release wrote the budget',
+  inNamespace('drain-restarted', async (ns) => {
+    await create(ns, 'demo');
+    await ready(ns, 'demo', WAIT);
+    const released = { spec: { selector: { matchLabels: voterSelector('demo'), matchExpressions: null } } };
+    await ns.kubectl(['patch', 'pdb', 'demo', '--type=merge', '-p', JSON.stringify(released)]);
+    await eventually('the budget is updated', async () => {
+      assert.ok((await ns.get(allKinds.poddisruptionbudgets, 'demo'))?.spec?.selector?.matchExpressions);
+    });
+    await using _ = await partition(ns, ...NODES);
+    await waitForHealthy(ns, 'demo', 0);
+    await killEtcd((await podOf(ns, 'demo-0')).metadata);
+    await ns.kubectl(['delete', 'pod', (await podOf(ns, 'demo-1')).metadata.name, '--grace-period=1']);
+    await eventually(
+      'both run again, closed to clients',
+      async () => {
+        for (const member of ['demo-0', 'demo-1']) {
+          const { metadata, status } = await podOf(ns, member);
+          assert.equal(status?.phase, 'Running');
+          assert.notEqual(metadata.labels?.[LABELS.role], ROLE_VOTER);
+        }
+      },
+      WAIT,
+    );
+    await assertDrainsRefused(ns);
   }),
 );
 

@@ -1,6 +1,7 @@
 /** Scenarios in which the operator adopts the members of a StatefulSet in place. */
 import assert from 'node:assert/strict';
 import { LABELS } from '../../api/names.ts';
+import { matchesSelector } from '../../api/selectors.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { assertCanary } from './canary.ts';
 import type { Harness } from './harness.ts';
@@ -42,7 +43,7 @@ export const adoptionScenarios: readonly Scenario[] = [
       assert.equal(conditions?.find(({ type }) => type === 'Ready')?.status, 'True');
       assert.equal(harness.budget?.spec?.minAvailable, 2);
       const { app: _, ...labels } = harness.pods[0]?.metadata.labels ?? {};
-      assert.deepEqual(harness.budget.spec.selector?.matchLabels, labels);
+      assert.ok(harness.budget.spec.selector && matchesSelector(labels, harness.budget.spec.selector));
       assert.deepEqual(harness.get(resources.services, 'demo-client')?.spec?.selector, labels);
     },
   },

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { voterSelector } from '../../api/names.ts';
+import { memberSelector, voterSelector } from '../../api/names.ts';
 import { REASONS } from '../../api/reasons.ts';
+import { matchesSelector } from '../../api/selectors.ts';
 import { EtcdError, type EtcdErrorReason } from '../../runtime/ports/etcd.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from './harness.ts';
@@ -103,6 +104,24 @@ describe('conditions, events and the disruption budget', () => {
     harness.close();
   });
 
+  test('the disruption budget covers restarted and recreated voters while they are closed to clients', async () => {
+    const harness = await bootstrapped();
+    const selected = (selector: object = {}): number =>
+      harness.pods.filter(({ metadata }) => matchesSelector(metadata.labels ?? {}, selector)).length;
+    const recreated = harness.podOf(1).metadata;
+    harness.kubelet.failStarts(/^demo-/, { waiting: { reason: 'CreateContainerError' } });
+    harness.kubelet.kill(harness.podOf(0).metadata.name);
+    harness.kubelet.evict(recreated.name);
+    await harness.until(
+      ({ pods }) => pods.some(({ metadata }) => metadata.name === recreated.name && metadata.uid !== recreated.uid),
+      'the Pod is recreated',
+    );
+    assert.equal(selected({ matchLabels: voterSelector(CLUSTER) }), 1);
+    assert.ok(harness.budget?.spec?.selector);
+    assert.equal(selected(harness.budget.spec.selector), 3);
+    harness.close();
+  });
+
   test('the disruption budget allows evicting one member at a time, and is owned by the EtcdCluster', async () => {
     for (const [spec, minAvailable] of [
       [{ replicas: 3 }, 2],
@@ -114,7 +133,7 @@ describe('conditions, events and the disruption budget', () => {
       assert.equal(budget?.spec?.minAvailable, minAvailable);
       assert.equal(budget?.spec?.maxUnavailable, undefined);
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
-      assert.deepEqual(budget?.spec?.selector?.matchLabels, voterSelector(CLUSTER));
+      assert.deepEqual(budget?.spec?.selector?.matchLabels, memberSelector(CLUSTER));
       assert.equal(budget?.metadata.ownerReferences?.[0]?.uid, harness.etcdCluster?.metadata.uid);
       for (const { metadata } of harness.pods) {
         for (const [label, value] of Object.entries(voterSelector(CLUSTER)))

@@ -598,7 +598,6 @@ export const parseObserved = (notation: string): Observed => {
             deleting: fields.has('deleting'),
             controllerUID: fields.get('owner') ?? CLUSTER_UID,
             minAvailable: Number(rest[0]),
-            alwaysEvictUnhealthy: false,
             metadata: undefined,
           },
         };

@@ -124,7 +124,7 @@ export const describeStep = (step: Step): string => {
     case 'StopWrongData':
       return `StopWrongData ${step.pod.name} (${step.reason}): ${step.why}`;
     case 'SetBudget':
-      return `SetBudget ${step.minAvailable ?? 'none'}${step.alwaysEvictUnhealthy ? ', unhealthy Pods may be evicted' : ''}`;
+      return `SetBudget ${step.minAvailable ?? 'none'}`;
     case 'BeginOperation':
       return `BeginOperation ${step.kind} ${step.target}: ${step.why}`;
     case 'RecordSurge':

@@ -205,9 +205,7 @@ export type Simulation = {
   early: (SimVolume & { createdWith: string | undefined })[];
   /** Volumes that outlived their cluster and no longer belong to a member. */
   retained: (SimVolume & { until: number | undefined; of: RetainedMember | undefined })[];
-  budget:
-    | { uid: string; minAvailable: number; controllerUID: string | undefined; alwaysEvictUnhealthy: boolean }
-    | undefined;
+  budget: { uid: string; minAvailable: number; controllerUID: string | undefined } | undefined;
   etcd: SimEtcd[];
   /** Whether Crossplane is running. */
   composing: boolean;
@@ -1492,7 +1490,6 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
               uid: sim.budget?.uid ?? nextID(sim, 'budget'),
               minAvailable: step.minAvailable,
               controllerUID: clusterState.quorum?.controllerUID,
-              alwaysEvictUnhealthy: step.alwaysEvictUnhealthy,
             };
       return undefined;
     case 'BeginOperation':

@@ -4,7 +4,7 @@
  */
 
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
-import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
@@ -118,7 +118,10 @@ export const openToClients = async (stepCtx: StepContext, step: StepOf<'OpenToCl
 };
 
 export const closeToClients = async (stepCtx: StepContext, step: StepOf<'CloseToClients'>): Promise<Outcome> => {
-  const metadata = { labels: { [LABELS.role]: null }, annotations: { [ANNOTATIONS.verifiedContainer]: null } };
+  const metadata = {
+    labels: { [LABELS.role]: ROLE_UNVERIFIED },
+    annotations: { [ANNOTATIONS.verifiedContainer]: null },
+  };
   await Promise.all(step.pods.map((pod) => patchPod(stepCtx, pod, metadata)));
   await Promise.all(step.pods.map((pod) => raiseRevisionFloor(stepCtx, pod.name)));
   return DONE;

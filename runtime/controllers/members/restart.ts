@@ -36,6 +36,10 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
     config: placement.config,
+    // The member ID is recorded on a volume only once its member votes.
+    isVoter: member.volumes.some(
+      (volume) => volume.incarnation === placement.incarnation && volume.memberID !== undefined,
+    ),
     ...omitUndefined({ trust: placement.trust }),
     clusterUID: decision.clusterState.quorum?.controllerUID,
     ...(fill === undefined

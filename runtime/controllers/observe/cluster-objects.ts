@@ -103,7 +103,7 @@ export const observedBudget = (
     deleting: isDeleting(ctx, pdb),
     controllerUID: controllerUID(pdb),
     minAvailable: typeof spec?.minAvailable === 'number' ? spec.minAvailable : undefined,
-    alwaysEvictUnhealthy: spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow',
+    outdated: spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || spec?.selector?.matchExpressions === undefined,
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
   };
   return { budget };

@@ -293,7 +293,8 @@ export type ObservedBudget = {
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
   readonly minAvailable: number | undefined;
-  readonly alwaysEvictUnhealthy: boolean;
+  /** Whether it allows evicting unready or unverified voters without quorum, as those of earlier releases do. */
+  readonly outdated?: boolean;
   /** The labels and annotations last copied from the EtcdCluster to the PodDisruptionBudget. */
   readonly metadata: string | undefined;
 };

@@ -45,7 +45,6 @@ describe('the PodDisruptionBudget', () => {
       assert.deepEqual(plan(parseObserved(cluster(voters))).step, {
         do: 'SetBudget',
         minAvailable,
-        alwaysEvictUnhealthy: false,
       });
       assert.equal(plan(parseObserved(cluster(voters, `budget ${minAvailable}`))).step.do, 'Settled');
     });
@@ -56,21 +55,20 @@ describe('the PodDisruptionBudget', () => {
     assert.deepEqual(plan(parseObserved(cluster(1, 'budget 2'))).step, {
       do: 'SetBudget',
       minAvailable: undefined,
-      alwaysEvictUnhealthy: false,
     });
   });
 
   it('is updated if an earlier release let it allow evictions without quorum', () => {
     const observed = parseObserved(cluster(3, 'budget 2'));
     assert.ok(observed.budget);
-    const { step } = plan({ ...observed, budget: { ...observed.budget, alwaysEvictUnhealthy: true } });
-    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2, alwaysEvictUnhealthy: false });
+    const { step } = plan({ ...observed, budget: { ...observed.budget, outdated: true } });
+    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2 });
   });
 
   it('does not count a learner', () => {
     const learner = cluster(3).replace('2-ccccc=c1', '2-ccccc=c1/learner');
     const { step } = plan(parseObserved(learner));
-    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2, alwaysEvictUnhealthy: false });
+    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2 });
   });
 });
 

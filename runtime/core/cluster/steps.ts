@@ -221,7 +221,6 @@ export type Step =
       readonly do: 'SetBudget';
       /** Undefined deletes the PodDisruptionBudget. */
       readonly minAvailable: number | undefined;
-      readonly alwaysEvictUnhealthy: boolean;
     }
   | BeginOperation
   /** One status write with a resourceVersion precondition. The function composes the stand-in's slot from it. */

@@ -17,6 +17,7 @@ import {
   LABELS,
   PEER_CA_FILE,
   PEER_TLS_VOLUME,
+  ROLE_UNVERIFIED,
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Trust } from '../cluster/trust.ts';
@@ -31,6 +32,8 @@ export type Incarnation = {
   readonly restartHash: string;
   readonly token: string;
   readonly config: string;
+  /** Whether the Pod restarts a voter, which needs protection from evictions before it can be verified. */
+  readonly isVoter?: boolean;
   readonly trust?: Trust | undefined;
   /** UID of the EtcdCluster. Undefined while the cluster is orphaned. */
   readonly clusterUID: string | undefined;
@@ -70,7 +73,12 @@ export const memberPod = (of: Incarnation): Pod => {
     metadata: {
       name,
       namespace,
-      labels: { ...labels, [LABELS.member]: member, [LABELS.incarnation]: token },
+      labels: {
+        ...labels,
+        [LABELS.member]: member,
+        [LABELS.incarnation]: token,
+        ...(of.isVoter === true ? { [LABELS.role]: ROLE_UNVERIFIED } : {}),
+      },
       annotations: {
         ...annotations,
         [ANNOTATIONS.config]: of.config,

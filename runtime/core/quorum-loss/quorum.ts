@@ -198,8 +198,6 @@ export const setBudget: Rule<Listed> = {
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
     // A single member gets no budget, because it would block every drain without protecting quorum.
     const minAvailable = voters > 1 ? majority(voters) : undefined;
-    // Without quorum no member is ready, so a drain could otherwise evict all of them.
-    const alwaysEvictUnhealthy = false;
     const extra = s.quorum.spec.additionalMetadata;
     const metadata = extra === undefined ? undefined : metadataRecord(extra);
     if (present?.deleting === true) return undefined;
@@ -207,11 +205,11 @@ export const setBudget: Rule<Listed> = {
       present === undefined
         ? minAvailable === undefined
         : present.minAvailable === minAvailable &&
-          present.alwaysEvictUnhealthy === alwaysEvictUnhealthy &&
+          present.outdated !== true &&
           (minAvailable === undefined || present.metadata === metadata);
     // A new EtcdQuorum does not reference the PodDisruptionBudget yet, and `crossplane resource trace` shows only
     // referenced objects.
     const isReferenced = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
-    return isUpToDate && isReferenced ? undefined : { do: 'SetBudget', minAvailable, alwaysEvictUnhealthy };
+    return isUpToDate && isReferenced ? undefined : { do: 'SetBudget', minAvailable };
   },
 };

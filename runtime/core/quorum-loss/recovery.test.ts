@@ -432,7 +432,7 @@ describe('the recovery invariants', () => {
   it('block all other steps during a recovery', () => {
     const begin: Step = { do: 'BeginOperation', kind: 'AddMember', target: 'demo-1', why: '' };
     assert.notEqual(findViolation(setup(EMPTY, recovering('starting')), begin), undefined);
-    const step: Step = { do: 'SetBudget', minAvailable: undefined, alwaysEvictUnhealthy: true };
+    const step: Step = { do: 'SetBudget', minAvailable: undefined };
     assert.match(findViolation(setup(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
   });
 

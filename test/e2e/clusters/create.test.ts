@@ -90,7 +90,7 @@ describe('an EtcdCluster', () => {
       const budget = await ns.get(allKinds.poddisruptionbudgets, 'demo');
       assert.equal(budget?.spec?.minAvailable, 2);
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
-      assert.equal(budget?.spec?.selector?.matchLabels?.[LABELS.role], 'voter');
+      assert.deepEqual(budget?.spec?.selector?.matchExpressions?.[0]?.values, ['voter', 'unverified']);
 
       const service = await ns.get(allKinds.services, clientServiceName('demo'));
       assert.deepEqual(
