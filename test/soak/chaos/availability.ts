@@ -6,6 +6,7 @@ import type { ActionKind } from './schedule.ts';
 export type Availability =
   | 'leader with a majority'
   | 'no leader'
+  | 'majority needs a link that was just healed'
   | 'majority lost to faults'
   | 'majority lost to faults and an operator step'
   | 'majority stopped by the operator'
@@ -62,16 +63,19 @@ const keepsDown = (fault: ActionRecord, member: LastSeen, at: number): boolean =
   return effects[fault.kind] === true;
 };
 
+const isolates = ({ kind, nodes = [] }: ActionRecord, node: string, other: string): boolean =>
+  node !== other &&
+  nodes[0] === node &&
+  (kind === 'unplug' || ((kind === 'partition' || kind === 'cut-link') && nodes.includes(other)));
+
 export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: Evidence): Availability => {
   const { at, voters } = sample;
   const faults = actions.filter(({ outcome, from }) => outcome !== 'skipped' && from <= at + SAMPLE_SPAN_MS);
-  const cuts = faults.filter(
-    ({ kind, from, to }) => (kind === 'partition' || kind === 'cut-link') && from <= at && at <= to,
-  );
-  const isCut = (a: string, b: string): boolean =>
-    cuts.some(({ nodes = [] }) => a !== b && nodes[0] === a && nodes.includes(b));
-  const reachesMajority = (one: MemberSample, among: readonly MemberSample[], size: number): boolean =>
-    among.filter(({ node }) => !isCut(one.node, node) && !isCut(node, one.node)).length > size / 2;
+  const cuts = faults.filter(({ from, to }) => from <= at && at <= to);
+  const reachesMajority = (one: MemberSample, among: readonly MemberSample[], size: number, despite = cuts): boolean =>
+    among.filter(({ node }) => !despite.some((cut) => isolates(cut, one.node, node) || isolates(cut, node, one.node)))
+      .length >
+    size / 2;
   const hasMajority = (names: readonly string[], isUp: (member: LastSeen) => boolean): boolean => {
     // A voter that never responded has no known node, and no fault is blamed for it.
     const up = names.map((pod) => findLastSeen(samples, pod, at) ?? { pod, uid: '', node: '', at: -1 }).filter(isUp);
@@ -84,7 +88,13 @@ export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: E
     return followers.includes(one) && reachesMajority(one, followers, voters.length);
   };
   if (responding.some(leads)) return 'leader with a majority';
-  if (hasMajority(voters, (member) => member.at === at)) return 'no leader';
+  if (hasMajority(voters, (member) => member.at === at)) {
+    // TCP doubles its retransmission timeout, so a connection can stay silent for as long again as its link was cut.
+    const lingering = faults.filter(({ from, to }) => from <= at && at <= to + (to - from));
+    return responding.some((one) => reachesMajority(one, responding, voters.length, lingering))
+      ? 'no leader'
+      : 'majority needs a link that was just healed';
+  }
 
   const survivesFaults = (member: LastSeen): boolean =>
     member.at === at || !faults.some((fault) => keepsDown(fault, member, at));

@@ -18,6 +18,9 @@ export type InjectorOptions = {
   readonly signal: AbortSignal;
 };
 
+/** Each attempt tries another target. Steps of the golden ratio soon reach all of them, whatever their number. */
+const CHOICE_STEP = 0.618;
+
 export const describeError = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export const performActions = async (
@@ -32,9 +35,9 @@ export const performActions = async (
   /** Returns the reason if the action has to be skipped. */
   const acquire = async (action: Action): Promise<Injection | string> => {
     const deadline = now() + maxDelayMs;
-    for (;;) {
+    for (let { choice } = action; ; choice = (choice + CHOICE_STEP) % 1) {
       try {
-        const injection = await prepare(action);
+        const injection = await prepare({ ...action, choice });
         const { locks = [] } = injection;
         if (locks.some((lock) => held.has(lock))) notYet('another fault has the same target');
         injection.guard?.();

@@ -7,6 +7,7 @@ import type { ActionRecord } from './records.ts';
 const WHOLE = 'a1* b2 c3';
 const power = fault('power-off', { nodes: ['n1'] });
 const kill = fault('kill-etcd', { pod: 'b', to: 900 });
+const healed = fault('cut-link', { nodes: ['n2', 'n3'], from: -28_000, to: 0 });
 const FAULTS: Cause = 'lost majority (faults alone)';
 const OPERATOR: Cause = 'lost majority (operator step contributed)';
 
@@ -29,6 +30,8 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
     WHOLE,
     ['a1 b2- c3', 9],
   ],
+  'a link that was just healed': [FAULTS, [power, healed], WHOLE, ['a1- b2 c3', 20]],
+  'a link that stays silent': ['unexplained', [power, healed], WHOLE, ['a1- b2 c3', 50]],
   'a fault and an eviction': [FAULTS, [power, fault('drain', { nodes: ['n2'] })], WHOLE, ['a1- b2e c3', 9]],
   'a fault during a rollout': [OPERATOR, [power], WHOLE, ['a1- b2x c3', 9]],
   'a fault after a removal': [OPERATOR, [power], 'a1* b2 c3 d1 e2', ['a1- b2 c3 d1-', 9]],

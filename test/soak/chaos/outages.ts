@@ -48,10 +48,12 @@ const hasNewTerm = ({ from, to }: Period, samples: readonly Sample[]): boolean =
 const classify = (period: Period, phases: readonly Phase[], samples: readonly Sample[]): Cause => {
   const has = (state: Availability): boolean => phases.some((phase) => phase.state === state);
   const hasContributed = has('majority lost to faults and an operator step');
-  const lostMajority = hasContributed || has('majority lost to faults');
+  const lostMajority =
+    hasContributed || has('majority lost to faults') || has('majority needs a link that was just healed');
   const limits: Record<Availability, number> = {
     'leader with a majority': MAX_RECONNECT_MS[lostMajority ? 'lostMajority' : 'election'],
     'no leader': MAX_ELECTION_MS,
+    'majority needs a link that was just healed': Number.POSITIVE_INFINITY,
     'majority lost to faults': Number.POSITIVE_INFINITY,
     'majority lost to faults and an operator step': Number.POSITIVE_INFINITY,
     'majority stopped by the operator': 0,
