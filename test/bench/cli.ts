@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command. `fleet` takes about an hour and runs only if it is named.
+ * a missed budget is reported but does not fail the command. `fleet` takes long and runs only if it is named.
  */
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';

@@ -13,11 +13,16 @@ import { requirePid, waitForStart } from './wait.ts';
 
 export type Components = {
   /** Starts the component unless it is running, and waits until it is ready. The limit defaults to its Deployment's. */
-  start(name: Component, memoryMiB?: number): Promise<void>;
+  start(name: Component, memoryMiB?: number, env?: NodeJS.ProcessEnv): Promise<void>;
+  /** Restarts the component with settings that trade memory for CPU time. It must be stopped before a measurement. */
+  startForSetup(name: Component): Promise<void>;
   stop(name: Component): Promise<void>;
   /** @throws if a process has exited by itself */
   check(): Promise<void>;
 };
+
+const SETUP_MEMORY_MIB = 4_096;
+const SETUP_ENV = { NODE_OPTIONS: '--max-semi-space-size=64', GOGC: '800', GOMEMLIMIT: '4GiB' };
 
 type Command = { readonly argv: readonly string[]; readonly env: NodeJS.ProcessEnv };
 
@@ -63,6 +68,7 @@ export const buildComponents = async (
   inspect: boolean,
 ): Promise<Components> => {
   const running = new Set<Component | 'simulator'>(['simulator']);
+  let checkedAt = 0;
 
   const nodeCommand = (name: keyof typeof programs): Command => {
     const { args = [], env = [], image } = findContainer(installation, name);
@@ -92,22 +98,28 @@ export const buildComponents = async (
   };
 
   const components: Components = {
-    start: async (name, memoryMiB) => {
+    start: async (name, memoryMiB, overrides) => {
       const daemon = fleetDaemon(directory, name);
       if ((await findDaemon(daemon)) === undefined) {
         if (name !== 'crossplane')
           await announceMemoryLimit(memoryMiB ?? memoryLimitMiB(findContainer(installation, name)));
         const { argv, env } = name === 'crossplane' ? crossplaneCommand(directory) : nodeCommand(name);
-        await startDaemon(daemon, argv, env);
+        await startDaemon(daemon, argv, { ...env, ...overrides });
       }
       await waitForStart(daemon, () => fetchLocal(FLEET_PORTS[name].health, '/readyz'));
       running.add(name);
+    },
+    startForSetup: async (name) => {
+      await components.stop(name);
+      await components.start(name, SETUP_MEMORY_MIB, SETUP_ENV);
     },
     stop: async (name) => {
       running.delete(name);
       await stopDaemon(fleetDaemon(directory, name), name === 'crossplane' ? 0 : 30_000);
     },
     check: async () => {
+      if (performance.now() - checkedAt < 1_000) return;
+      checkedAt = performance.now();
       for (const name of running) await requirePid(fleetDaemon(directory, name));
     },
   };

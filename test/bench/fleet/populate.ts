@@ -2,6 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { startWatchCache } from '../../../runtime/adapters/kube/watch-cache.ts';
+import { clusterKey } from '../../../runtime/controllers/context.ts';
+import { clusterOfMember } from '../../../runtime/controllers/watches.ts';
 import { isKubeError, type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { secondsSince, toStderr } from '../../../scripts/lib/progress.ts';
 import { versions } from '../../../scripts/lib/versions.ts';
@@ -12,7 +14,9 @@ export const MEMBERS = 3;
 const PER_NAMESPACE = 10;
 /** Server, operator client and peer. */
 const CERTIFICATES = 3;
-const SETUP_MEMORY_MIB = 4_096;
+/** With many more, the API server times out while it allocates Service addresses. */
+const CONCURRENCY = 6;
+const PAUSED = 'crossplane.io/paused';
 const APPLY = { fieldManager: 'bench', deadlineMs: 60_000 };
 
 type WithConditions = { status?: { conditions?: readonly { type: string; status: string }[] } };
@@ -23,8 +27,13 @@ export const hasCondition = (object: WithConditions | undefined, wanted: string)
 export const isWhole = (object: (WithConditions & { status?: { readyMembers?: number } }) | undefined): boolean =>
   hasCondition(object, 'Ready') && !hasCondition(object, 'Degraded') && object?.status?.readyMembers === MEMBERS;
 
+const isPaused = (cluster: KubeObject | undefined): boolean => cluster?.metadata?.annotations?.[PAUSED] !== undefined;
+
 const isSettled = (cluster: EtcdCluster): boolean =>
-  isWhole(cluster) && (cluster.spec.backup === undefined || hasCondition(cluster, 'BackupHealthy'));
+  isWhole(cluster) &&
+  !isPaused(cluster) &&
+  hasCondition(cluster, 'Synced') &&
+  (cluster.spec.backup === undefined || hasCondition(cluster, 'BackupHealthy'));
 
 const tlsAndBackup = (): Partial<EtcdCluster['spec']> => ({
   tls: {
@@ -67,6 +76,50 @@ export const createCluster = async (
 export const inNamespaces = <T extends KubeObject>(prefix: string, objects: readonly T[]): T[] =>
   objects.filter(({ metadata }) => metadata?.namespace?.startsWith(prefix));
 
+const setPaused = (
+  { kube }: Fleet,
+  { namespace = '', name }: { namespace?: string; name: string },
+  paused: boolean,
+): Promise<unknown> =>
+  kube.mergePatch(
+    { resource: resources.etcdclusters, namespace, name },
+    { metadata: { annotations: { [PAUSED]: paused ? 'true' : null } } },
+    APPLY,
+  );
+
+const forEachConcurrently = async <T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> => {
+  const remaining = items.values();
+  const worker = async (): Promise<void> => {
+    for (const item of remaining) await work(item);
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
+};
+
+/** Pauses each cluster once it is composed, or Crossplane would spend its time polling those that wait for the runtime. */
+const composeClusters = async (fleet: Fleet, prefix: string, size: number): Promise<void> => {
+  const { kube, clusters } = fleet;
+  const missing = Array.from({ length: size }, (_, n) => ({
+    n,
+    namespace: `${prefix}-${Math.floor(n / PER_NAMESPACE)}`,
+    name: `etcd${n}`,
+  })).filter(({ namespace, name }) => fleet.quorums.get(namespace, name)?.status === undefined);
+  for (const namespace of new Set(missing.map((one) => one.namespace))) await createNamespace(fleet, namespace);
+  const members = startWatchCache({ kube, resource: resources.etcdmembers, index: clusterOfMember });
+  await forEachConcurrently(missing, async ({ n, namespace, name }) => {
+    if (isPaused(clusters.get(namespace, name))) return;
+    await createCluster(fleet, namespace, name, n % 2 === 1 ? tlsAndBackup() : {});
+    await fleet.waitFor(`the members of ${name}`, MEMBERS, () => {
+      return hasCondition(clusters.get(namespace, name), 'Synced')
+        ? members.byIndex(clusterKey({ namespace, name })).length
+        : 0;
+    });
+    await setPaused(fleet, { namespace, name }, true);
+    if (n % 100 === 0 && n > 0) toStderr(`  composed ${n} of ${size}`);
+  });
+  await members.stop();
+  await waitForObjects(fleet, prefix, 'certificates', Math.floor(size / 2) * CERTIFICATES);
+};
+
 const waitForObjects = async (
   fleet: Fleet,
   prefix: string,
@@ -85,40 +138,31 @@ const waitForObjects = async (
 export const populate = async (fleet: Fleet, prefix: string, size: number): Promise<void> => {
   const isStuck = prefix === STUCK_PREFIX;
   const countSettled = (): number => fleet.clusters.list().filter(isSettled).length;
-  const present = inNamespaces(prefix, fleet.clusters.list()).length;
   await fleet.stop('runtime');
   if (!isStuck && countSettled() === size) return;
   const start = performance.now();
   const report = (state: string): void => toStderr(`  ${size} clusters ${state} after ${secondsSince(start)}`);
 
-  await fleet.stop('crossplane');
-  for (let n = present; n < size; n += 1) {
-    const namespace = `${prefix}-${Math.floor(n / PER_NAMESPACE)}`;
-    if (n % PER_NAMESPACE === 0) await createNamespace(fleet, namespace);
-    await createCluster(fleet, namespace, `etcd${n}`, n % 2 === 1 ? tlsAndBackup() : {});
-  }
-  report('created');
-
-  await fleet.start('crossplane');
-  await waitForObjects(fleet, prefix, 'certificates', Math.floor(size / 2) * CERTIFICATES);
-  await waitForObjects(fleet, prefix, 'etcdmembers', size * MEMBERS);
-  await fleet.waitFor(
-    'composed clusters',
-    size,
-    () => inNamespaces(prefix, fleet.clusters.list()).filter((one) => hasCondition(one, 'Synced')).length,
-  );
+  await fleet.startForSetup('function');
+  await fleet.startForSetup('crossplane');
+  await composeClusters(fleet, prefix, size);
   await fleet.stop('crossplane');
   report('composed');
 
-  await fleet.start('runtime', SETUP_MEMORY_MIB);
+  await fleet.startForSetup('runtime');
   if (isStuck) await waitForObjects(fleet, prefix, 'pods', size * MEMBERS);
   else await fleet.waitFor('ready quorums', size, () => fleet.quorums.list().filter(isWhole).length);
   report('have Pods');
 
   await fleet.start('crossplane');
+  await forEachConcurrently(fleet.clusters.list().filter(isPaused), ({ metadata }) =>
+    setPaused(fleet, metadata, false),
+  );
   if (!isStuck) {
     await fleet.waitFor('settled clusters', size, countSettled);
     report('settled');
   }
   await fleet.stop('runtime');
+  await fleet.stop('function');
+  await fleet.start('function');
 };
