@@ -9,7 +9,7 @@ import { bundle, bundleEntry, programs } from '../../../scripts/release/bundle.t
 import { findDaemon, startDaemon, stopDaemon } from '../../cluster/processes.ts';
 import { type Installation, writeFiles } from './install.ts';
 import { type Component, FLEET_PORTS, fetchLocal, fleetDaemon } from './layout.ts';
-import { requirePid, waitForStart } from './wait.ts';
+import { requirePid, waitForCount, waitForStart } from './wait.ts';
 
 export type Components = {
   /** Starts the component unless it is running, and waits until it is ready. The limit defaults to its Deployment's. */
@@ -116,6 +116,13 @@ export const buildComponents = async (
     stop: async (name) => {
       running.delete(name);
       await stopDaemon(fleetDaemon(directory, name), name === 'crossplane' ? 0 : 30_000);
+      // The threads of a killed process keep its ports open for a moment after the main thread has exited.
+      await waitForCount(`the ports of ${name} to close`, 1, () =>
+        fetchLocal(FLEET_PORTS[name].health, '/readyz').then(
+          () => 0,
+          (error) => Number(error.cause?.code === 'ECONNREFUSED'),
+        ),
+      );
     },
     check: async () => {
       if (performance.now() - checkedAt < 1_000) return;

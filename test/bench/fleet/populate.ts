@@ -144,10 +144,12 @@ export const populate = async (fleet: Fleet, prefix: string, size: number): Prom
   const report = (state: string): void => toStderr(`  ${size} clusters ${state} after ${secondsSince(start)}`);
 
   await fleet.startForSetup('function');
-  await fleet.startForSetup('crossplane');
-  await composeClusters(fleet, prefix, size);
-  await fleet.stop('crossplane');
-  report('composed');
+  if (inNamespaces(prefix, fleet.quorums.list()).filter(({ status }) => status !== undefined).length < size) {
+    await fleet.startForSetup('crossplane');
+    await composeClusters(fleet, prefix, size);
+    await fleet.stop('crossplane');
+    report('composed');
+  }
 
   await fleet.startForSetup('runtime');
   if (isStuck) await waitForObjects(fleet, prefix, 'pods', size * MEMBERS);
