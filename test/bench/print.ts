@@ -5,7 +5,7 @@ const formatValue = (value: number): string => (Number.isInteger(value) ? String
 export const printMeasurement = ({ what, value, unit, budget, atLeast }: Measurement): void => {
   const verdict =
     budget !== undefined
-      ? `  budget ${budget} ${unit}  ${value <= budget ? 'met' : 'MISSED'}`
+      ? `  budget ${formatValue(budget)} ${unit}  ${value <= budget ? 'met' : 'MISSED'}`
       : atLeast !== undefined
         ? `  budget at least ${atLeast} ${unit}  ${value >= atLeast ? 'met' : 'MISSED'}`
         : '';
