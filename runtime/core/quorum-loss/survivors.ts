@@ -1,4 +1,5 @@
 /** Determines what remains after quorum loss: responding members, backups, and the last known revision. */
+import { recordedDifference } from '../repair/hash-verdicts.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
@@ -44,8 +45,10 @@ export const findSurvivors = (s: ClusterState): readonly Survivor[] =>
     })
     .filter((survivor) => !isStillEmpty(s, survivor))
     .toSorted((a, b) =>
-      a.revision === b.revision ? a.slot.member.ordinal - b.slot.member.ordinal : a.revision > b.revision ? -1 : 1,
+      Number(b.revision - a.revision) || Number(mayBeCorrupt(a)) - Number(mayBeCorrupt(b)) || a.slot.member.ordinal - b.slot.member.ordinal,
     );
+
+export const mayBeCorrupt = ({ slot }: Survivor): boolean => recordedDifference(slot) !== undefined;
 
 /** The survivors that the cluster can be recovered from. Learners are excluded, because they cannot become leader. */
 export const eligibleSurvivors = (s: ClusterState): readonly Survivor[] =>
