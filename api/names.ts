@@ -62,6 +62,8 @@ export const LABELS = {
    * indefinitely.
    */
   retainedUntil: `${GROUP}/retained-until`,
+  /** On the EtcdSnapshots and schedules that the operator creates, which admission must not block. */
+  generated: `${GROUP}/generated`,
   /** On an EtcdQuorum whose rollout counts against the controller's `--max-rollouts`. */
   rollingOut: `${GROUP}/rolling-out`,
 } as const;

@@ -19,10 +19,8 @@ spec:
           - etcdsnapshotschedules
     objectSelector:
       matchExpressions:
-        - key: app.kubernetes.io/managed-by
-          operator: In
-          values:
-            - etcd-operator
+        - key: etcd-operator.cozystack.io/generated
+          operator: Exists
   matchConditions:
     - name: by-a-user
       expression: '!(request.userInfo.username in
@@ -31,9 +29,8 @@ spec:
     - expression: (oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) ||
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: you need permission to create Pods to set spec.destination of an object labelled
-        app.kubernetes.io/managed-by=etcd-operator; change spec.backup of the EtcdCluster or, if this object is your own, remove
-        the label first
+      message: you need permission to create Pods to set spec.destination of an object labelled etcd-operator.cozystack.io/generated;
+        change spec.backup of the EtcdCluster or, if this object is your own, remove the label first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1186,10 +1183,8 @@ spec:
           - etcdsnapshots
     objectSelector:
       matchExpressions:
-        - key: app.kubernetes.io/managed-by
-          operator: In
-          values:
-            - etcd-operator
+        - key: etcd-operator.cozystack.io/generated
+          operator: Exists
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'
@@ -1299,10 +1294,8 @@ spec:
           - etcdsnapshots
     objectSelector:
       matchExpressions:
-        - key: app.kubernetes.io/managed-by
-          operator: NotIn
-          values:
-            - etcd-operator
+        - key: etcd-operator.cozystack.io/generated
+          operator: DoesNotExist
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'
@@ -1522,10 +1515,8 @@ spec:
           - etcdsnapshotschedules
     objectSelector:
       matchExpressions:
-        - key: app.kubernetes.io/managed-by
-          operator: In
-          values:
-            - etcd-operator
+        - key: etcd-operator.cozystack.io/generated
+          operator: Exists
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'
@@ -1636,10 +1627,8 @@ spec:
           - etcdsnapshotschedules
     objectSelector:
       matchExpressions:
-        - key: app.kubernetes.io/managed-by
-          operator: NotIn
-          values:
-            - etcd-operator
+        - key: etcd-operator.cozystack.io/generated
+          operator: DoesNotExist
   matchConditions:
     - name: mode
       expression: params.spec.mode == 'Enforce'

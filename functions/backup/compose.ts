@@ -1,6 +1,6 @@
 /** The `Backup` step composes the cluster's EtcdSnapshotSchedule and copies its status to the EtcdCluster. */
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
-import { API_VERSION, clusterLabels } from '../../api/names.ts';
+import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
@@ -48,7 +48,7 @@ const renderSchedule = (
       metadata: {
         name: cluster.name,
         namespace: cluster.namespace,
-        ...buildMetadata(cluster, clusterLabels(cluster.name)),
+        ...buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.generated]: 'true' }),
       },
       spec: { clusterRef: { name: cluster.name }, ...backup },
     },

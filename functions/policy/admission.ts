@@ -7,7 +7,7 @@
  * request in `matchConstraints`, without looking at `matchConditions` or at the binding's actions. A policy that fails
  * closed must therefore not match what the operator writes. See docs/design/tenancy.md#api-server-restarts.
  */
-import { GROUP, VERSION } from '../../api/names.ts';
+import { GROUP, LABELS, VERSION } from '../../api/names.ts';
 import { LIMITED_KINDS, LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
 import { selectorExpression } from './match.ts';
 
@@ -41,12 +41,9 @@ type Requests = { readonly operations: readonly ('CREATE' | 'UPDATE')[]; readonl
 const WRITES: Requests = { operations: ['CREATE', 'UPDATE'] };
 const CREATES: Requests = { operations: ['CREATE'] };
 
-/** The label of the EtcdSnapshots and EtcdSnapshotSchedules that the operator creates. */
-const MANAGED_BY = { key: 'app.kubernetes.io/managed-by', value: 'etcd-operator' };
-
-const byLabel = (operator: 'In' | 'NotIn', requests: Requests): Requests => ({
+const byLabel = (operator: 'Exists' | 'DoesNotExist', requests: Requests): Requests => ({
   ...requests,
-  objectSelector: { matchExpressions: [{ key: MANAGED_BY.key, operator, values: [MANAGED_BY.value] }] },
+  objectSelector: { matchExpressions: [{ key: LABELS.generated, operator }] },
 });
 
 /**
@@ -57,8 +54,8 @@ const byLabel = (operator: 'In' | 'NotIn', requests: Requests): Requests => ({
 const REQUESTS: { readonly [Kind in LimitedKind]: { readonly users: Requests; readonly managed?: Requests } } = {
   EtcdCluster: { users: CREATES, managed: { operations: ['UPDATE'] } },
   Scale: { users: WRITES },
-  EtcdSnapshot: { users: byLabel('NotIn', CREATES), managed: byLabel('In', CREATES) },
-  EtcdSnapshotSchedule: { users: byLabel('NotIn', WRITES), managed: byLabel('In', WRITES) },
+  EtcdSnapshot: { users: byLabel('DoesNotExist', CREATES), managed: byLabel('Exists', CREATES) },
+  EtcdSnapshotSchedule: { users: byLabel('DoesNotExist', WRITES), managed: byLabel('Exists', WRITES) },
   EtcdRestore: { users: CREATES },
 };
 
@@ -149,7 +146,7 @@ const labelGuard = (): object[] =>
     'managed-label',
     {
       failurePolicy: 'Fail',
-      matchConstraints: matchConstraints(['EtcdSnapshot', 'EtcdSnapshotSchedule'], byLabel('In', WRITES)),
+      matchConstraints: matchConstraints(['EtcdSnapshot', 'EtcdSnapshotSchedule'], byLabel('Exists', WRITES)),
       matchConditions: [BY_A_USER],
       validations: [
         {
@@ -158,7 +155,7 @@ const labelGuard = (): object[] =>
             "authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()",
           reason: 'Forbidden',
           message:
-            `you need permission to create Pods to set spec.destination of an object labelled ${MANAGED_BY.key}=${MANAGED_BY.value}; ` +
+            `you need permission to create Pods to set spec.destination of an object labelled ${LABELS.generated}; ` +
             'change spec.backup of the EtcdCluster or, if this object is your own, remove the label first',
         },
       ],

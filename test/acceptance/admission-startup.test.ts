@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { API_VERSION, clusterLabels, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
+import { API_VERSION, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
@@ -20,7 +20,7 @@ const [CROSSPLANE, RUNTIME] = OPERATOR_ACCOUNTS;
 const OBJECTS = `/apis/${API_VERSION}/namespaces/default`;
 const FILES = ['deploy/policy/admission.gen.yaml', 'deploy/policy/guard.yaml', 'deploy/runtime/claim-policy.yaml'];
 
-const labels = clusterLabels('demo');
+const labels = { [LABELS.generated]: 'true' };
 const clusterRef = { name: 'demo' };
 const SPECS = {
   EtcdCluster: { version: '3.6.16' },

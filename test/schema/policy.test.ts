@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parse } from 'yaml';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { API_VERSION, clusterLabels } from '../../api/names.ts';
+import { API_VERSION, LABELS } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import { evaluatePolicies } from '../../functions/policy/decide.ts';
 import { allLimits, guide, guidePolicies, readExamplePolicies } from '../../functions/policy/guide.fixture.ts';
@@ -240,7 +240,7 @@ describe('the function and the API server agree', () => {
         ],
         ['EtcdRestore', 'etcdrestores', { clusterRef, source, clusterID: 'abc', acceptDataLoss: true }],
       ] as const) {
-        for (const labels of [{}, clusterLabels('demo')]) {
+        for (const labels of [{}, { [LABELS.generated]: 'true' }]) {
           const object = { apiVersion: API_VERSION, kind, metadata: { name: `x${++counter}`, labels }, spec };
           await compare(limits, kind, spec, {}, await dryRunCreate(object, plural));
         }

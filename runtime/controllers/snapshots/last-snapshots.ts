@@ -2,7 +2,7 @@
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, API_VERSION, clusterLabels, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import {
   type LastSnapshotObserved,
@@ -115,7 +115,7 @@ export const createPermanentSnapshot = async (
     metadata: {
       name: step.name,
       ...omitUndefined({ namespace }),
-      labels: { ...clusterLabels(name), 'app.kubernetes.io/name': 'etcd-snapshot' },
+      labels: { ...clusterLabels(name), 'app.kubernetes.io/name': 'etcd-snapshot', [LABELS.generated]: 'true' },
     },
     spec: { clusterRef: { name }, destination: step.destination },
   };

@@ -6,7 +6,7 @@ import type {
   EtcdSnapshotSchedule,
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { ANNOTATIONS, API_VERSION, clusterLabels } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
@@ -156,6 +156,7 @@ const reconcileSnapshots = async (
             ...clusterLabels(observed.spec.clusterRef.name),
             'app.kubernetes.io/name': 'etcd-snapshot',
             [SCHEDULE_LABEL]: name,
+            [LABELS.generated]: 'true',
           },
           ...(step.prove ? { annotations: { [ANNOTATIONS.prove]: PROVE_BY_SCHEDULE } } : {}),
         },

@@ -92,6 +92,7 @@ metadata:
     app.kubernetes.io/name: etcd
     crossplane.io/composite: demo
     etcd-operator.cozystack.io/cluster: demo
+    etcd-operator.cozystack.io/generated: "true"
   name: demo
   namespace: team-a
   ownerReferences:
