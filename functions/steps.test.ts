@@ -196,17 +196,17 @@ describe('every step', () => {
       }
     });
 
-    test(`${step} sets a TTL of an hour once the circuit breaker cannot have dropped the last change`, () => {
+    test(`${step} sets a TTL of an hour once a poll has confirmed the last change`, () => {
       const lastTransitionTime = '2030-01-01T00:00:00Z';
       const conditions = Object.entries(SETTLED).map(([type, status]) => ({ type, status, lastTransitionTime }));
       const old = { ...settled, observed: { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) } };
       const after = (minutes: number, environment: Environment): number | undefined =>
         compose({ ...request(step, environment), calledAt: Date.parse(lastTransitionTime) + minutes * 60_000 })
           .ttlSeconds;
-      assert.equal(after(5, old), 60);
-      assert.equal(after(6, old), 3600);
+      assert.equal(after(0.5, old), 60);
+      assert.equal(after(0.9, old), 3600);
       const responsive = { type: 'Responsive', status: 'True', lastTransitionTime: '2030-01-01T00:02:00Z' };
-      assert.equal(after(6, { ...old, status: { conditions: [responsive] } }), 60, 'the breaker closed a moment ago');
+      assert.equal(after(2.5, { ...old, status: { conditions: [responsive] } }), 60, 'the breaker closed a moment ago');
       assert.equal(after(8, { ...old, status: { conditions: [responsive] } }), 3600);
     });
 
@@ -224,7 +224,7 @@ describe('every step', () => {
       const after = (seconds: number, environment: Environment = stuck): number | undefined =>
         compose({ ...request(step, environment), calledAt: Date.parse(lastTransitionTime) + seconds * 1_000 })
           .ttlSeconds;
-      assert.deepEqual([after(29), after(30), after(200), after(9_000)], [5, 60, 400, 600]);
+      assert.deepEqual([after(29), after(30), after(90)], [5, 60, 1_800]);
       const open = { type: 'Responsive', status: 'False', lastTransitionTime };
       assert.equal(after(200, { ...stuck, status: { conditions: [open] } }), 5);
     });

@@ -62,12 +62,10 @@ export const SETTLED_SECONDS = 60;
 /** Crossplane's default resync interval. */
 export const IDLE_SECONDS = 3600;
 
-/** Crossplane's circuit breaker drops events for this long after it has opened. */
-export const BREAKER_OPEN_MS = 5 * 60_000;
-
 /** A cluster that is not settled counts as stuck once no condition has changed for this long. */
-const STUCK_SECONDS = 30;
-const MAX_STUCK_POLL_SECONDS = 600;
+const STUCK_MS = 30_000;
+/** Less than {@link SETTLED_SECONDS} minus Crossplane's jitter, so that one poll confirms the last change. */
+const QUIET_MS = 50_000;
 
 /**
  * Seconds until Crossplane calls the function again. Watch events trigger the calls that matter, so polling only covers
@@ -86,9 +84,8 @@ export const secondsToNextCall = (
   const changes = [composite, ...reporting].flatMap(transitionTimes);
   // NaN if a time is unknown, which selects the short interval.
   const quietMs = changes.length === 0 ? Number.NaN : (request.calledAt ?? Number.NaN) - Math.max(...changes);
-  if (isSettled) return quietMs > BREAKER_OPEN_MS ? IDLE_SECONDS : SETTLED_SECONDS;
-  const quietSeconds = Math.floor(quietMs / 1_000);
-  return quietSeconds >= STUCK_SECONDS ? Math.min(2 * quietSeconds, MAX_STUCK_POLL_SECONDS) : UNSETTLED_SECONDS;
+  if (quietMs >= QUIET_MS) return isSettled ? IDLE_SECONDS : IDLE_SECONDS / 2;
+  return isSettled || quietMs >= STUCK_MS ? SETTLED_SECONDS : UNSETTLED_SECONDS;
 };
 
 /** The response TTL for this cluster; see {@link secondsToNextCall}. */

@@ -146,3 +146,19 @@ test('objects nested 30 levels deep are decoded, but 100 levels are rejected to 
   assert.deepEqual(decodeRequest(sent({ input: nested(30) })).input, nested(30));
   assert.throws(() => decodeRequest(sent({ input: nested(100) })), /recursion limit/);
 });
+
+test('managedFields and CRD schemas are not decoded, except in what an earlier step desires', () => {
+  const [name, managedFields] = ['a', [{ manager: 'm'.repeat(20_000) }]];
+  const resource = { metadata: { managedFields, name }, spec: { managedFields, versions: [{ schema: {}, name }] } };
+  const state = { composite: { resource, ready: 'READY_TRUE' }, resources: { one: { resource } } };
+  const { observed, desired, requiredResources } = decodeRequest(
+    sent({ observed: state, desired: state, requiredResources: { crd: { items: [{ resource }] } } }),
+  );
+  const trimmed = { ...resource, metadata: { name } };
+  assert.deepEqual([observed?.composite?.resource, observed?.resources?.one?.resource], [trimmed, trimmed]);
+  assert.deepEqual(requiredResources?.crd?.[0]?.resource, {
+    ...trimmed,
+    spec: { managedFields, versions: [{ name }] },
+  });
+  assert.deepEqual(desired?.resources?.one?.resource, resource);
+});

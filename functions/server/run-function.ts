@@ -3,6 +3,7 @@
  * them to and from the plain values that the steps use. `listener.ts` serves them, because the SDK's own server also
  * accepts clients without a certificate.
  */
+
 import {
   FunctionRunnerServiceService,
   Ready,
@@ -23,6 +24,7 @@ import type {
   RunFunctionResponse,
   State,
 } from '../composing/protocol.ts';
+import { skipUnread } from './skip-unread.ts';
 
 const readiness = { True: Ready.READY_TRUE, False: Ready.READY_FALSE };
 const severities = {
@@ -41,6 +43,7 @@ const mapValues = <T, U>(map: { readonly [key: string]: T }, change: (value: T) 
 
 /** Throws if the bytes are not a RunFunctionRequest. */
 export const decodeRequest = (bytes: Buffer): RunFunctionRequest => {
+  skipUnread(bytes);
   const { meta, observed, desired, input, context, requiredResources } = RunFunctionRequestMessage.decode(bytes);
   return omitUndefined({
     tag: meta?.tag,

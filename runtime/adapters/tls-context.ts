@@ -1,4 +1,5 @@
-import type { SecureContextOptions } from 'node:tls';
+import { hash } from 'node:crypto';
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import type { EtcdTls } from '../ports/etcd.ts';
 
 /**
@@ -11,3 +12,19 @@ export const contextOptions = ({ ca, certificate, key }: EtcdTls): SecureContext
   key: key && Buffer.from(key),
   allowPartialTrustChain: true,
 });
+
+const contexts = new Map<string, WeakRef<SecureContext>>();
+const collected = new FinalizationRegistry<string>((id) => {
+  if (contexts.get(id)?.deref() === undefined) contexts.delete(id);
+});
+
+/** The connections to a cluster's members share one context, which takes milliseconds and tens of KiB to create. */
+export const sharedContext = (tls: EtcdTls): SecureContext => {
+  const id = [tls.ca, tls.certificate, tls.key].map((part) => hash('sha256', part ?? '')).join();
+  const present = contexts.get(id)?.deref();
+  if (present !== undefined) return present;
+  const context = createSecureContext(contextOptions(tls));
+  contexts.set(id, new WeakRef(context));
+  collected.register(context, id);
+  return context;
+};

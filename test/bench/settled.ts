@@ -1,6 +1,6 @@
 /** Measures the cost of many idle clusters. Each has a single member so that they fit on a small machine. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { BREAKER_OPEN_MS, IDLE_SECONDS, SETTLED_SECONDS } from '../../functions/composing/cluster-state.ts';
+import { IDLE_SECONDS, SETTLED_SECONDS } from '../../functions/composing/cluster-state.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
 import { functionName, runtimeName } from '../../scripts/release/names.ts';
 import { resourceVersions } from '../e2e/api-usage.ts';
@@ -76,7 +76,7 @@ export const benchSettled = (): Promise<Measurement[]> =>
     await createClusters(ns);
     // Crossplane reconciles a new EtcdCluster every minute at first, and then once within the measured window. It may
     // exceed the function's TTL by up to 10%, so the window starts that much later.
-    const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + IDLE_SECONDS / 10) * 1_000;
+    const calmMs = (2 * SETTLED_SECONDS + IDLE_SECONDS / 10) * 1_000;
     console.log(`${CLUSTERS} clusters are ready; results in ${calmMs / 60_000 + IDLE_SECONDS / 60} minutes`);
     await pause(calmMs);
     const before = await takeSample(ns);

@@ -7,7 +7,6 @@
  * wrong method name for HashKV.
  */
 
-import { createSecureContext } from 'node:tls';
 import {
   Channel,
   type ChannelCredentials,
@@ -20,7 +19,7 @@ import {
 import { Etcd3 } from 'etcd3';
 import { plainText } from '../../../api/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
-import { contextOptions } from '../tls-context.ts';
+import { sharedContext } from '../tls-context.ts';
 import type { GrpcFailure } from './errors.ts';
 import { type MessageFields, parseMessageFields } from './message-fields.ts';
 
@@ -76,7 +75,7 @@ const neverAborted = new AbortController().signal;
 /** Uses TLS whenever it is configured, even for an `http:` URL, so that a typo cannot send a password in plaintext. */
 const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCredentials => {
   if (tls === undefined) return url.startsWith('https:') ? credentials.createSsl() : credentials.createInsecure();
-  return credentials.createFromSecureContext(createSecureContext(contextOptions(tls)));
+  return credentials.createFromSecureContext(sharedContext(tls));
 };
 
 /** One HTTP/2 connection to one member. */

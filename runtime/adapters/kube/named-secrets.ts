@@ -12,6 +12,9 @@ import type { WatchIncident } from './watch-loop.ts';
  */
 const INITIAL_SYNC_MS = 1_500;
 
+/** There are about ten of these watches for each cluster with TLS, so they are renewed and verified rarely. */
+const TIMINGS = { lifeSeconds: [1_800, 3_600], relistMs: 3_600_000 } as const;
+
 export type NamedSecretsOptions = {
   readonly kube: Kube;
   readonly clock?: Clock | undefined;
@@ -49,6 +52,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
       namespace,
       fieldSelector: `metadata.name=${name}`,
       sharesConnection: true,
+      timings: TIMINGS,
       clock: options.clock,
       random: options.random,
       onIncident: (incident) => {

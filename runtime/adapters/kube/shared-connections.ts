@@ -42,6 +42,8 @@ const unavailable = (why: string): KubeError => new KubeError('Unavailable', `sh
 const keepAlive = (session: ClientHttp2Session): void => {
   let acknowledged = true;
   const timer = setInterval(() => {
+    // `close` follows some time after the session is destroyed, and a ping in between would throw.
+    if (session.destroyed) return;
     if (!acknowledged) {
       session.destroy(unavailable(`no ping response within ${PING_MS} ms`));
       return;

@@ -13,18 +13,23 @@ import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoi
 export const STATUS_DEADLINE_MS = 1_000;
 /** The deadline for a terminating Pod, which probably will not respond and would otherwise delay every reconcile. */
 const TERMINATING_DEADLINE_MS = 150;
+/**
+ * The deadline for a ready member that this process has not reached yet. A new leader opens the connections to all its
+ * clusters at once, and must not report healthy members as unreachable because it is busy itself.
+ */
+const FIRST_CONTACT_DEADLINE_MS = 5_000;
 /** The deadline for requests that need a quorum. */
 export const QUORUM_DEADLINE_MS = 2_000;
-const MAX_UNRESPONSIVE = 1_000;
+/** Far more than the loss of a zone causes in a shard. */
+const MAX_UNRESPONSIVE = 20_000;
 
 const requestStatus = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   pod: MemberEndpoint,
   signal: AbortSignal,
-  deleting: boolean,
+  deadlineMs = STATUS_DEADLINE_MS,
 ): Promise<{ readonly etcd: ObservedPod['etcd']; readonly error?: unknown }> => {
-  const deadlineMs = deleting ? TERMINATING_DEADLINE_MS : STATUS_DEADLINE_MS;
   for (let triedBundles = 0; ; ) {
     const loginNumber = ctx.clientFactory.loginNumber(cluster);
     try {
@@ -93,12 +98,15 @@ export const probeMember = async (
     pod,
     container,
     deleting,
-  }: { readonly pod: MemberEndpoint; readonly container: string; readonly deleting: boolean },
+    ready,
+  }: { readonly pod: MemberEndpoint; readonly container: string; readonly deleting: boolean; readonly ready: boolean },
   signal: AbortSignal,
 ): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
   const entries = ctx.unresponsive.get(container);
+  const isFirstContact = ready && entries === undefined && !ctx.lastSeen.has(clusterKey(cluster));
+  const deadlineMs = isFirstContact ? FIRST_CONTACT_DEADLINE_MS : STATUS_DEADLINE_MS;
   const [{ etcd, error }, metrics] = await Promise.all([
-    requestStatus(ctx, cluster, pod, signal, deleting),
+    requestStatus(ctx, cluster, pod, signal, deleting ? TERMINATING_DEADLINE_MS : deadlineMs),
     entries === undefined || deleting ? undefined : fetchMetrics(ctx, pod.ip, signal),
   ]);
   // Entries for containers that exited without responding are never removed, so clear the map when it grows large.

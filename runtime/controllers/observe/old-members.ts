@@ -107,7 +107,7 @@ export const probeOldMembers = async (
           oldEndpoints.value.map(async (endpoint) =>
             checkRevision(quorum, {
               ...endpoint,
-              etcd: await fetchStatus(ctx, cluster, endpoint, signal, false),
+              etcd: await fetchStatus(ctx, cluster, endpoint, signal),
             }),
           ),
         ),

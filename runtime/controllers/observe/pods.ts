@@ -94,7 +94,12 @@ export const observedPod = async (
       : await probeMember(
           ctx,
           cluster,
-          { pod: { name: metadata.name, ip, config }, container: container.id, deleting },
+          {
+            pod: { name: metadata.name, ip, config },
+            container: container.id,
+            deleting,
+            ready: condition('Ready')?.status === 'True',
+          },
           signal,
         );
   return {

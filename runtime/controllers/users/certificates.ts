@@ -122,7 +122,8 @@ const withoutIssuer = (
       ? forAll(wanted, () => pending('some members require a client certificate until they restart'), TRUST_RECHECK_MS)
       : forAll(wanted, () => ({ is: 'notNeeded' }));
   }
-  const trust = clientTrust(ctx, cluster, quorum);
+  // Parsing certificates is slow, and most clusters have no EtcdUsers.
+  const trust = wanted.length === 0 ? undefined : clientTrust(ctx, cluster, quorum);
   const read = keyPairReader(trust?.accepted ?? []);
   return forAll(wanted, (user) => {
     if (user.delivered?.data?.['tls.crt'] === undefined) return { is: 'ownNeeded' };

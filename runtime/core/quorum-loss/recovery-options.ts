@@ -1,5 +1,5 @@
 /** Describes what is left after a quorum loss and how to recover from it, both as a message and as `recoveryOptions`. */
-import { mayBeCorrupt } from './survivors.ts';
+
 import type { ConditionDetails, RecoveryOption } from '../../../api/conditions.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
@@ -14,6 +14,7 @@ import {
   findSurvivors,
   isArchiveAhead,
   lastKnownRevision,
+  mayBeCorrupt,
   type Survivor,
 } from './survivors.ts';
 
@@ -71,9 +72,9 @@ const offerArchive = (s: ClusterState, description: string): Advice | undefined 
 const ADD_TO_SPEC = 'adding this line to the EtcdCluster spec:';
 
 const describeSurvivor = (survivor: Survivor): string => {
- const { slot, revision, source, isLearner } = survivor;
+  const { slot, revision, source, isLearner } = survivor;
   const notes = [
- ...(mayBeCorrupt(survivor) ? ['may be corrupt: its data differed from the others'] : []),
+    ...(mayBeCorrupt(survivor) ? ['may be corrupt: its data differed from the others'] : []),
     ...(isLearner ? ['learner'] : []),
     ...(source === 'metrics' ? ['restarted, not serving reads'] : []),
     ...(source === 'volume' ? ['or later: copied volume'] : []),

@@ -1,8 +1,9 @@
 /** Determines what remains after quorum loss: responding members, backups, and the last known revision. */
-import { recordedDifference } from '../repair/hash-verdicts.ts';
+
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
+import { recordedDifference } from '../repair/hash-verdicts.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
 import { archivedRevisions, historyInURI, isRevision } from '../store/sources.ts';
 import { locationName } from '../store/stores.ts';
@@ -44,8 +45,11 @@ export const findSurvivors = (s: ClusterState): readonly Survivor[] =>
       return [{ slot, revision, source: 'metrics', isLearner }];
     })
     .filter((survivor) => !isStillEmpty(s, survivor))
-    .toSorted((a, b) =>
-      Number(b.revision - a.revision) || Number(mayBeCorrupt(a)) - Number(mayBeCorrupt(b)) || a.slot.member.ordinal - b.slot.member.ordinal,
+    .toSorted(
+      (a, b) =>
+        Number(b.revision - a.revision) ||
+        Number(mayBeCorrupt(a)) - Number(mayBeCorrupt(b)) ||
+        a.slot.member.ordinal - b.slot.member.ordinal,
     );
 
 export const mayBeCorrupt = ({ slot }: Survivor): boolean => recordedDifference(slot) !== undefined;
