@@ -93,7 +93,7 @@ const containDifference = (s: Listed): Step | undefined => {
   return {
     do: 'AskHuman',
     reason: 'DataDiffers',
-    message: `the data of ${disputed.join(', ')} differs, and their hashes do not show whose is correct. ${NO_MAJORITY_ADVICE}`,
+    message: `the data of ${disputed.join(', ')} differs, and there is no majority that can be trusted. ${NO_MAJORITY_ADVICE}`,
     details: { noMajority: true },
   };
 };
