@@ -15,7 +15,7 @@ const HASH_DEADLINE_MS = 30_000;
 type CachedHashes = { readonly until: number; readonly hashes: ReadonlyMap<string, Fact<EtcdHashKv>> };
 
 /** Identifies one run of a container, because the data may change across a restart. */
-const containerRunKey = ({ uid, container }: ObservedPod): string => `${uid}/${container.id}`;
+export const containerRunKey = ({ uid, container }: ObservedPod): string => `${uid}/${container.id}`;
 
 const isCorruptionSuspected = (pods: readonly ObservedPod[]): boolean =>
   pods.some((pod) => reportsCorruption(pod) || classifyLastExit(pod)?.reason === 'DataDiffers');

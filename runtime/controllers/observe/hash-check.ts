@@ -2,6 +2,7 @@
  * Schedules the periodic comparison of the members' hashes. A reconcile only starts a round and a later one picks up
  * the verdict, so that a slow member never holds a worker. See docs/design/repair.md#silent-corruption.
  */
+
 import { createHash } from 'node:crypto';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { HashVerdict, Observed } from '../../core/cluster/observed.ts';
@@ -14,6 +15,7 @@ import {
 } from '../../core/repair/hash-verdicts.ts';
 import { type EtcdMemberStatus, MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { clusterKey, type HashCheck, type HashCheckContext } from '../context.ts';
+import { containerRunKey } from './data-hashes.ts';
 import { isLeader, metricsURL } from './etcd-status.ts';
 import { createHashPermits } from './hash-permits.ts';
 import { fetchCompactionHashes, type HashMethod, type HashResult, type HashSource, scanHashes } from './hash-rounds.ts';
@@ -219,7 +221,7 @@ const runRound = async (scope: Scope): Promise<void> => {
 
 /** Discards the progress after a member has restarted, joined or left. */
 const trackContainers = (tracked: Tracked, { members }: Observed): void => {
-  const containers = members.flatMap(({ pods }) => pods.map(({ uid, container }) => `${uid}/${container.id}`)).join();
+  const containers = members.flatMap(({ pods }) => pods.map(containerRunKey)).join();
   const { progress } = tracked;
   if (containers === progress.containers) return;
   progress.running?.controller.abort();
