@@ -118,8 +118,8 @@ const checkSuccessors = async (
 
 /**
  * Returns the decision unchanged, or a different one if the members that it stops could not be started again, or if
- * too many clusters are rolling out. A rollout or replacement can be held for days while every member is serving, so lower-priority rules run first and the hold is
- * reported only when they have nothing to do.
+ * too many clusters are rolling out. A rollout or replacement can be held for days while every member is serving, so
+ * lower-priority rules run first and the hold is reported only when they have nothing to do.
  */
 export const preflight = async (
   ctx: ControllerContext,

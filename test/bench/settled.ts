@@ -74,7 +74,7 @@ const createClusters = async (ns: TestNamespace): Promise<void> => {
 export const benchSettled = (): Promise<Measurement[]> =>
   inPlace(async (ns) => {
     await createClusters(ns);
-    // Crossplane reconciles a new EtcdCluster every minute at first, and then once within the measured window. It may
+    // Crossplane reconciles a new EtcdCluster a minute after it settles, and then once within the measured window. It may
     // exceed the function's TTL by up to 10%, so the window starts that much later.
     const calmMs = (2 * SETTLED_SECONDS + IDLE_SECONDS / 10) * 1_000;
     console.log(`${CLUSTERS} clusters are ready; results in ${calmMs / 60_000 + IDLE_SECONDS / 60} minutes`);

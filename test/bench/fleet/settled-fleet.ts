@@ -41,7 +41,7 @@ const startWarmRuntime = async (fleet: Fleet, size: number): Promise<void> => {
   await waitUntilChecked(fleet, size);
 };
 
-/** Crossplane recomposes a cluster every minute for a while after its last change, and then hourly. */
+/** Crossplane recomposes a cluster a minute after its last change, and then hourly. */
 const waitUntilCalm = async ({ settings, check }: Fleet, size: number): Promise<void> => {
   const stepSeconds = 5;
   const steps = Math.ceil((SETTLED_SECONDS * 1.1) / stepSeconds);
