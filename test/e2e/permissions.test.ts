@@ -71,7 +71,6 @@ describe("the controller's ServiceAccount", () => {
       ['create', 'etcdclusters.etcd-operator.cozystack.io'],
       ['update', 'etcdclusters.etcd-operator.cozystack.io'],
       ['delete', 'etcdclusters.etcd-operator.cozystack.io'],
-      ['patch', 'etcdclusters.etcd-operator.cozystack.io/status'],
       ['create', 'etcdmembers.etcd-operator.cozystack.io'],
       ['delete', 'namespaces'],
       ['patch', 'nodes'],
@@ -87,7 +86,7 @@ describe("the controller's ServiceAccount", () => {
   // Admission policies restrict the controller's writes to EtcdClusters and Secrets, and `can-i` does not evaluate
   // them.
   test(
-    'cannot change an EtcdCluster, except for its finalizer',
+    'cannot change the spec of an EtcdCluster, or finalizers other than its own',
     inNamespace('claims', async (ns) => {
       await ns.apply(etcdCluster('demo', { replicas: 0 }));
       for (const change of [{ spec: { replicas: 1 } }, { metadata: { finalizers: ['theirs'] } }]) {

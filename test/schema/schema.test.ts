@@ -83,7 +83,7 @@ for (const kind of all) {
     it('has columns only for existing fields, because a column with a wrong path is always empty', () => {
       const paths = new Set(listFields(kind.schema).map(({ path }) => path));
       for (const { name, jsonPath } of kind.columns) {
-        const path = jsonPath.replace(/^\./, '').replace(/\[\?\(.*\)\]/, '[]');
+        const path = jsonPath.replace(/^\./, '').replace(/\[(\?\(.*\)|\d+)\]/, '[]');
         // The XRD does not have these conditions. Crossplane adds them to the CRD.
         const added = kind.composite && path.startsWith('status.conditions[]');
         assert.ok(
