@@ -194,7 +194,7 @@ const blockedRecheckMs = ({ clock }: SnapshotContext, { status }: Stored<EtcdSna
 };
 
 /**
- * Creates the Job. If it exists but cannot start, it is replaced once its template is outdated, because the user may
+ * Creates the Job. If it exists but is stuck, it is replaced once its template is outdated, because the user may
  * have fixed the cause in the EtcdCluster or a policy and a Job's template is immutable.
  */
 export const startJob = async (

@@ -134,6 +134,7 @@ const observedJob = async (
   return {
     job: {
       ...job,
+      isAgentRunning: isRunning,
       report:
         end !== undefined
           ? known(parseReport(end.message ?? '', end))

@@ -38,6 +38,7 @@ const job = (change: Partial<ObservedJob> = {}): ObservedJob => ({
   report: unknown('its Pod is gone'),
   waiting: undefined,
   lostNode: undefined,
+  isAgentRunning: false,
   ...change,
 });
 const observation = (change: Partial<SnapshotObserved> = {}): SnapshotObserved => ({
@@ -188,6 +189,24 @@ describe('an EtcdSnapshot', () => {
     assert.equal(retrying.retrying, true);
     assert.equal(planSnapshot(observation({ job: job(), status: retrying })).status?.retrying, undefined);
     assert.equal(reasonOf(observation({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
+  });
+
+  test('is retried with the current members and credentials after etcd failed it, for ten minutes', () => {
+    const secured = { ...cluster, access: { rootSecret: 'root' } };
+    const after = (reason: string, { isAgentRunning = false, ageMs = 5_000 } = {}) =>
+      planSnapshot(
+        observation({
+          cluster: secured,
+          status: { phase: 'Started', startTime: new Date(now - ageMs).toISOString() },
+          job: job({ isAgentRunning, report: known({ done: false, reason, message: '' }) }),
+        }),
+      ).step;
+    const fresh = planSnapshot(observation({ cluster: secured })).step;
+    assert.deepEqual(after('EtcdError'), fresh);
+    assert.deepEqual(after('NoSource'), fresh);
+    assert.equal(after('Unreachable').do, 'Wait');
+    assert.equal(after('EtcdError', { isAgentRunning: true }).do, 'Wait');
+    assert.equal(after('EtcdError', { ageMs: 600_000 }).do, 'Wait');
   });
 
   test('writes its progress at most every three seconds, however often it is reconciled', () => {

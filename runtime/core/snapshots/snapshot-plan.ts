@@ -38,6 +38,7 @@ export type ObservedJob = ObservedAgentJob & {
    * An unreachable node with a terminating Pod of this Job. The Job creates no replacement Pod until that node is back.
    */
   readonly lostNode: string | undefined;
+  readonly isAgentRunning: boolean;
 };
 
 export type SnapshotProgress = {
@@ -93,7 +94,7 @@ export type SnapshotObserved = {
 
 export type SnapshotStep =
   | JobStep
-  /** Creates the Job, or replaces a blocked one whose settings are outdated. */
+  /** Creates the Job, or replaces a blocked or failing one whose settings are outdated. */
   | {
       readonly do: 'CreateJob';
       readonly destination: StoreLocation;
@@ -244,6 +245,24 @@ export const blockedStatus = (
     { ...base, ...markBlocked(observed.status, observed.now) },
   );
 
+/** The agent's failures that other members or credentials may cure. */
+const SOURCE_FAILURES: readonly string[] = ['NoSource', 'EtcdError'];
+/** A new Job starts a new count of attempts, so a cluster that keeps changing would never let the snapshot fail. */
+const RENEW_WITHIN_MS = 600_000;
+
+/** A Job's template names the members and their Secrets, so its retries cannot follow a change of the cluster. */
+const mayHaveOutdatedSource = ({ now, status }: SnapshotObserved, job: ObservedJob): boolean =>
+  !job.isAgentRunning &&
+  job.report.known &&
+  !job.report.value.done &&
+  SOURCE_FAILURES.includes(job.report.value.reason) &&
+  now - Date.parse(status.startTime ?? '') < RENEW_WITHIN_MS;
+
+const renewIfOutdated = (observed: SnapshotObserved): SnapshotStep => {
+  const { step } = planSnapshot({ ...observed, job: undefined });
+  return step.do === 'CreateJob' ? step : { do: 'Wait', recheckMs: RECHECK_MS };
+};
+
 const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision => {
   const began = job.createdAt;
   const base: Partial<EtcdSnapshotStatus> = {
@@ -259,17 +278,12 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
       status: withCondition(observed, { status: 'False', reason: 'SnapshotRunning', message }, base),
     };
   }
-  if (job.waiting !== undefined) {
-    const { step } = planSnapshot({ ...observed, job: undefined });
-    return {
-      step: step.do === 'CreateJob' ? step : { do: 'Wait', recheckMs: RECHECK_MS },
-      status: blockedStatus(observed, job.waiting, base),
-    };
-  }
+  if (job.waiting !== undefined)
+    return { step: renewIfOutdated(observed), status: blockedStatus(observed, job.waiting, base) };
   const retried =
     job.report.known && !job.report.value.done ? `; the previous attempt failed: ${job.report.value.message}` : '';
   return {
-    step: { do: 'Wait', recheckMs: PROGRESS_MS },
+    step: mayHaveOutdatedSource(observed, job) ? renewIfOutdated(observed) : { do: 'Wait', recheckMs: PROGRESS_MS },
     status: withCondition(
       observed,
       { status: 'False', reason: 'SnapshotRunning', message: `the snapshot is being taken${retried}` },
