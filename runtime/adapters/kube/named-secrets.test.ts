@@ -4,6 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
+import { sleep } from '../../ports/clock.ts';
 import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { createNamedSecrets } from './named-secrets.ts';
 
@@ -92,11 +93,23 @@ test('reports a forbidden Secret as unread with the reason, rather than as absen
       list: () => Promise.reject(new KubeError('Forbidden', 'list secrets ns: Forbidden (403): no permission')),
     },
   });
-  const reading = secrets.follow('ns/demo', 'ns', ['mine']);
-  await turn();
-  await clock.advance(1_500);
-  const view = (await reading).get('mine');
+  const view = (await secrets.follow('ns/demo', 'ns', ['mine'])).get('mine');
   assert.equal(view?.is, 'unread');
   assert.match(view?.is === 'unread' ? view.why : '', /no permission/);
   await secrets.stop();
 });
+
+for (const [latencyMs, expected] of [
+  [5_000, 'absent'],
+  [20_000, 'unread'],
+] as const) {
+  test(`reports a missing Secret as ${expected} if the API server takes ${latencyMs} ms`, async () => {
+    const { clock, kube } = setUp();
+    const list: Kube['list'] = (of, options) => sleep(clock, latencyMs).then(() => kube.list(of, options));
+    const secrets = createNamedSecrets({ clock, kube: { ...kube, list } });
+    const reading = secrets.follow('ns/demo', 'ns', ['mine']);
+    await clock.advance(latencyMs);
+    assert.equal((await reading).get('mine')?.is, expected);
+    await secrets.stop();
+  });
+}

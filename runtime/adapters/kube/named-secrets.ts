@@ -7,10 +7,10 @@ import { startWatchCache, type WatchCache } from './watch-cache.ts';
 import type { WatchIncident } from './watch-loop.ts';
 
 /**
- * How long a reconcile waits for the initial sync. Otherwise every cluster's first reconcile would see its Secrets as
- * unread.
+ * How long a reconcile waits for the initial sync. Without its Secrets, the controller would report a healthy cluster
+ * as unreachable, and a new leader reads thousands of them at once.
  */
-const INITIAL_SYNC_MS = 1_500;
+const INITIAL_SYNC_MS = 10_000;
 
 /** There are about ten of these watches for each cluster with TLS, so they are renewed and verified rarely. */
 const TIMINGS = { lifeSeconds: [1_800, 3_600], relistMs: 3_600_000 } as const;
@@ -25,6 +25,8 @@ export type NamedSecretsOptions = {
 type WatchedSecret = {
   readonly cache: WatchCache<Secret>;
   readonly clusters: Set<string>;
+  /** Resolves when the first list has succeeded or failed. */
+  readonly attempted: Promise<unknown>;
   /** The last error, cleared by the next successful response. */
   lastError: string | undefined;
 };
@@ -46,6 +48,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
 
   const startWatch = (namespace: string, name: string): WatchedSecret => {
     const clusters = new Set<string>();
+    const failed = Promise.withResolvers<void>();
     const cache = startWatchCache<Secret>({
       kube: options.kube,
       resource: resources.secrets,
@@ -57,19 +60,27 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
       random: options.random,
       onIncident: (incident) => {
         const before = own.lastError;
-        if (incident.what === 'failed') own.lastError = incident.error.message;
+        if (incident.what === 'failed') {
+          own.lastError = incident.error.message;
+          failed.resolve();
+        }
         if (incident.what === 'listed' || incident.what === 'connected') own.lastError = undefined;
         // The initial sync failed or is late, and a reconcile may have proceeded without it, so enqueue another.
         if (!cache.hasSynced() && own.lastError !== before) notify(clusters);
         options.onIncident?.(incident);
       },
     });
-    const own: WatchedSecret = { cache, clusters, lastError: undefined };
     cache.onChange(() => notify(clusters));
-    cache.synced.then(
+    const synced = cache.synced.then(
       () => notify(clusters),
       () => undefined,
     );
+    const own: WatchedSecret = {
+      cache,
+      clusters,
+      attempted: Promise.race([synced, failed.promise]),
+      lastError: undefined,
+    };
     return own;
   };
 
@@ -109,7 +120,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
       const late = [...own.values()].filter(({ cache, lastError }) => !cache.hasSynced() && lastError === undefined);
       if (late.length > 0) {
         const cancelWait = new AbortController();
-        const first = Promise.allSettled(late.map(({ cache }) => cache.synced));
+        const first = Promise.all(late.map(({ attempted }) => attempted));
         await Promise.race([first, sleep(clock, INITIAL_SYNC_MS, cancelWait.signal)]);
         cancelWait.abort();
       }
