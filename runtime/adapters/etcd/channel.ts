@@ -7,6 +7,7 @@
  * wrong method name for HashKV.
  */
 
+import { isIP } from 'node:net';
 import {
   Channel,
   type ChannelCredentials,
@@ -78,12 +79,22 @@ const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCrede
   return credentials.createFromSecureContext(sharedContext(tls));
 };
 
+/**
+ * Without an address family, gRPC creates a DNS resolver for each channel. With `https:`, etcd3 creates a TLS context
+ * that is never used.
+ */
+const grpcTarget = (url: string): string => {
+  const address = url.replace(/^https?:\/\//, '');
+  const family = isIP(address.replace(/^\[|\]?:\d+$/g, ''));
+  return family === 0 ? address : `ipv${family}:${address}`;
+};
+
 /** One HTTP/2 connection to one member. */
 export class EtcdChannel extends Etcd3 {
   constructor({ url, tls }: EtcdEndpoint, maxMessageBytes = MAX_MESSAGE_BYTES) {
     let channel: Channel | undefined;
     super({
-      hosts: url,
+      hosts: grpcTarget(url),
       faultHandling: noRetries,
       grpcOptions: {
         ...channelOptions,

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { EtcdClients, EtcdEndpoint, EtcdMemberClient } from '../../ports/etcd.ts';
 import { createMemberClient, type MemberClientOptions } from './member-client.ts';
+import { createIdlePolicy } from './shared-channel.ts';
 
 /**
  * Caches one client per endpoint and credentials. A disconnected client takes a few hundred bytes, so caching clients
  * for 1,500 idle members is cheap. `forget` drops the clients of a removed member.
  */
-export const createEtcdClients = (options: MemberClientOptions = {}): EtcdClients => {
+export const createEtcdClients = (options: MemberClientOptions = { idle: createIdlePolicy() }): EtcdClients => {
   const shared = new Map<string, EtcdMemberClient>();
   return {
     at: (endpoint) => {

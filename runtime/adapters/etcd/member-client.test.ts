@@ -12,6 +12,7 @@ import { freePorts } from '../../../test/free-ports.ts';
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
 import { createEtcdClients } from './clients.ts';
 import { createMemberClient } from './member-client.ts';
+import { createIdlePolicy } from './shared-channel.ts';
 import { expectEtcdError, frame, header, type Reply, Stub, tokenResponse } from './stub-member.fixture.ts';
 
 describe('a member or cluster ID', () => {
@@ -106,7 +107,7 @@ describe('a membership change', () => {
 describe('a connection to a member', () => {
   const connect = (stub: Stub, idleMs?: number) => {
     stub.respond = () => ({ grpcStatus: 0, body: header });
-    return createMemberClient({ url: stub.url }, { idleMs });
+    return createMemberClient({ url: stub.url }, { idle: createIdlePolicy(idleMs) });
   };
 
   test('is opened by the first call and shared by all services', async () => {
@@ -131,6 +132,21 @@ describe('a connection to a member', () => {
     await client.alarms();
     assert.equal(stub.connections, 2);
     client.close();
+  });
+
+  test('is closed early only while too many are open', async () => {
+    await using kept = await Stub.listen();
+    await using surplus = await Stub.listen();
+    const idle = createIdlePolicy(600_000, 1);
+    const clients = createEtcdClients({ idle });
+    for (const stub of [kept, surplus]) {
+      stub.respond = () => ({ grpcStatus: 0, body: header });
+      await clients.at({ url: stub.url }).alarms();
+    }
+    await surplus.allDisconnected();
+    assert.equal(kept.sockets.size, 1);
+    assert.equal(idle.timeoutMs(), 600_000);
+    clients.close();
   });
 
   test('is closed after each call if the idle timeout is 0', async () => {

@@ -28,7 +28,7 @@ import { Login, toPasswordCheck } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import { type Method, type Operation, requestStream, type Session, sendRequest } from './request.ts';
 import { hex, MAX_VERSION_LENGTH, parseNonNegative, toMembership, toPermission, toStatus } from './responses.ts';
-import { SharedChannel } from './shared-channel.ts';
+import { createIdlePolicy, type IdlePolicy, SharedChannel } from './shared-channel.ts';
 
 const READ_MS = 2_000;
 const CHANGE_MS = 5_000;
@@ -47,8 +47,7 @@ const HASH_KV_HASH_REVISION = 4;
 export const AUTH_STATUS_REVISION = 3;
 
 export type MemberClientOptions = {
-  /** Idle timeout of the connection; 0 closes it after each call. Defaults to two minutes. */
-  readonly idleMs?: number | undefined;
+  readonly idle?: IdlePolicy | undefined;
 };
 
 export const read = (name: string, call: EtcdCall | undefined, deadlineMs = READ_MS): Operation => ({
@@ -84,7 +83,7 @@ type OpenSession = Session & { close(): void };
 
 export const openSession = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): OpenSession => {
   const closing = new AbortController();
-  const sharedChannel = new SharedChannel(endpoint, options.idleMs ?? 120_000);
+  const sharedChannel = new SharedChannel(endpoint, options.idle ?? createIdlePolicy());
   const close = (): void => {
     closing.abort();
     sharedChannel.disconnect();
@@ -92,7 +91,7 @@ export const openSession = (endpoint: EtcdEndpoint, options: MemberClientOptions
   return { url: endpoint.url, sharedChannel, login: new Login(endpoint), closed: closing.signal, close };
 };
 
-/** Creates a client for one member. It connects lazily and disconnects after `idleMs` without a call. */
+/** Creates a client for one member. It connects lazily and disconnects when it is idle. */
 export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient =>
   createSessionClient(openSession(endpoint, options));
 

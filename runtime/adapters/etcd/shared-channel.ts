@@ -6,17 +6,33 @@
 import type { EtcdEndpoint } from '../../ports/etcd.ts';
 import { EtcdChannel } from './channel.ts';
 
+/** Decides how long the connections of a group of clients stay open without a call. */
+export type IdlePolicy = {
+  readonly open: Set<SharedChannel>;
+  /** 0 closes a connection after each call. */
+  timeoutMs(): number;
+};
+
+/** A connection takes about 60 KiB, or twice that with TLS. This many serve 200 clusters of three. */
+const MAX_KEPT = 600;
+/** Long enough for the calls of one reconcile, and for the polling during a change, to share a connection. */
+const CROWDED_IDLE_MS = 2_000;
+
+export const createIdlePolicy = (idleMs = 120_000, maxKept = MAX_KEPT): IdlePolicy => {
+  const open = new Set<SharedChannel>();
+  return { open, timeoutMs: () => (open.size > maxKept ? Math.min(idleMs, CROWDED_IDLE_MS) : idleMs) };
+};
+
 export class SharedChannel {
   readonly #endpoint: EtcdEndpoint;
-  readonly #idleMs: number;
+  readonly #policy: IdlePolicy;
   #wire: EtcdChannel | undefined;
   #references = 0;
   #idle: NodeJS.Timeout | undefined;
 
-  /** `idleMs` is the idle timeout; 0 closes the connection after each call. */
-  constructor(endpoint: EtcdEndpoint, idleMs: number) {
+  constructor(endpoint: EtcdEndpoint, policy: IdlePolicy) {
     this.#endpoint = endpoint;
-    this.#idleMs = idleMs;
+    this.#policy = policy;
   }
 
   /** The caller must release the connection exactly once. */
@@ -24,6 +40,7 @@ export class SharedChannel {
     clearTimeout(this.#idle);
     this.#references += 1;
     this.#wire ??= new EtcdChannel(this.#endpoint);
+    this.#policy.open.add(this);
     return this.#wire;
   }
 
@@ -33,8 +50,9 @@ export class SharedChannel {
       // Otherwise gRPC would reconnect with exponential backoff and fail every call with the old error in the meantime.
       this.disconnect();
     } else if (this.#references === 0 && this.#wire !== undefined) {
-      if (this.#idleMs === 0) this.disconnect();
-      else this.#idle = setTimeout(() => this.disconnect(), this.#idleMs).unref();
+      const idleMs = this.#policy.timeoutMs();
+      if (idleMs === 0) this.disconnect();
+      else this.#idle = setTimeout(() => this.disconnect(), idleMs).unref();
     }
   }
 
@@ -43,5 +61,6 @@ export class SharedChannel {
     clearTimeout(this.#idle);
     this.#wire?.close();
     this.#wire = undefined;
+    this.#policy.open.delete(this);
   }
 }

@@ -114,7 +114,7 @@ const exchange = (
   call: Call,
   credentials: KubeCredentials,
   { signal, deadlineMs = DEADLINE_MS }: CallOptions,
-): Promise<BufferedResponse> =>
+): Promise<Omit<BufferedResponse, 'text'> & { chunks: Buffer[] }> =>
   new Promise((resolve, reject) => {
     const started = performance.now();
     const payload = call.body === undefined ? undefined : JSON.stringify(call.body);
@@ -159,8 +159,7 @@ const exchange = (
       response.on('end', () => {
         status = response.statusCode ?? 0;
         forwardWarnings(config, response);
-        const text = (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)).toString('utf8');
-        finish(() => resolve({ status, text, retryAfterMs: parseRetryAfter(response) }));
+        finish(() => resolve({ status, chunks, retryAfterMs: parseRetryAfter(response) }));
       });
     });
     request.end(payload);
@@ -178,7 +177,9 @@ const sendWithRetry = async (config: KubeClientConfig, call: Call, options: Call
   for (;;) {
     if (options.signal?.aborted) throw cancelledError(call);
     try {
-      const response = await exchange(config, call, await config.access.credentials(), options);
+      const { chunks, ...head } = await exchange(config, call, await config.access.credentials(), options);
+      // Empty the array, because a keep-alive connection retains its first request and all that its listeners refer to.
+      const response = { ...head, text: Buffer.concat(chunks.splice(0)).toString('utf8') };
       if (response.status >= 200 && response.status < 300) return response;
       if (response.status !== 401 || reauthenticated) throw errorFromResponse(call, response);
       // An unauthorized request was not executed, so any verb can be retried after reloading the token.

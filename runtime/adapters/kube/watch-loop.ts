@@ -218,6 +218,20 @@ const handleFailure = <T extends KubeObject>(watch: Watch<T>, error: unknown): n
   return retryImmediately ? 0 : Math.max(fault.retryAfterMs ?? 0, backOffMs(watch.failures, watch.random));
 };
 
+/** Returns the version to watch from. In the endless loop below, the listed objects would stay in memory for good. */
+const fillStore = async <T extends KubeObject>(watch: Watch<T>): Promise<string> => {
+  // To fill one page of a selected list, the API server may read every Pod from its etcd, which in a large cluster
+  // could time out at each start. Its cache answers at once, but without pages, so it suits only these short
+  // lists. After a 410 the list must be consistent, because that cache may be as stale as the rejected version.
+  const fromCache = !watch.synced && watch.options.labelSelector !== undefined;
+  const { items, resourceVersion } = await listAll(watch, fromCache ? '0' : undefined);
+  watch.unconfirmed = undefined;
+  watch.store.replace(items, BigInt(resourceVersion));
+  watch.synced = true;
+  watch.first.resolve();
+  return resourceVersion;
+};
+
 /** Lists all objects and then watches for changes until the cache is stopped. */
 export const listAndWatch = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
   const { clock, timings, stopping, first } = watch;
@@ -225,18 +239,7 @@ export const listAndWatch = async <T extends KubeObject>(watch: Watch<T>): Promi
   let connectedAt = Number.NEGATIVE_INFINITY;
   while (!stopping.aborted) {
     try {
-      if (watch.from === undefined) {
-        // To fill one page of a selected list, the API server may read every Pod from its etcd, which in a large cluster
-        // could time out at each start. Its cache answers at once, but without pages, so it suits only these short
-        // lists. After a 410 the list must be consistent, because that cache may be as stale as the rejected version.
-        const fromCache = !watch.synced && watch.options.labelSelector !== undefined;
-        const { items, resourceVersion } = await listAll(watch, fromCache ? '0' : undefined);
-        watch.unconfirmed = undefined;
-        watch.store.replace(items, BigInt(resourceVersion));
-        watch.from = resourceVersion;
-        watch.synced = true;
-        first.resolve();
-      }
+      watch.from ??= await fillStore(watch);
       await sleep(clock, connectedAt + timings.gapMs - clock.elapsed(), stopping);
       if (stopping.aborted) break;
       connectedAt = clock.elapsed();

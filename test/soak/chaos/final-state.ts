@@ -1,7 +1,9 @@
 /** Observes the cluster after the last fault. Nothing here helps the operator to repair it. */
+
 import assert from 'node:assert/strict';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { createSessionClient, openSession } from '../../../runtime/adapters/etcd/member-client.ts';
+import { createIdlePolicy } from '../../../runtime/adapters/etcd/shared-channel.ts';
 import { waitUntilArchived } from '../../e2e/archive.ts';
 import { getQuorum, membersOf, ready, volumesOf } from '../../e2e/etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../../e2e/eventually.ts';
@@ -56,7 +58,7 @@ export const readMemberData = ({ ns, tls }: Subject): Promise<MemberData[]> =>
     const compactions = new Set<bigint>();
     const data = await Promise.all(
       reachable((await ns.list(allKinds.pods)).filter(runsEtcd)).map(async ({ name, ip }) => {
-        const session = openSession(endpointAt(ip, tls), { idleMs: 0 });
+        const session = openSession(endpointAt(ip, tls), { idle: createIdlePolicy(0) });
         const { revision, keys } = await readAll(session);
         const { hash, compactRevision } = await createSessionClient(session).hashKv(BigInt(revision));
         compactions.add(compactRevision);
