@@ -8,6 +8,7 @@ const WHOLE = 'a1* b2 c3';
 const power = fault('power-off', { nodes: ['n1'] });
 const kill = fault('kill-etcd', { pod: 'b', to: 900 });
 const healed = fault('cut-link', { nodes: ['n2', 'n3'], from: -28_000, to: 0 });
+const api = fault('stop-api-server');
 const FAULTS: Cause = 'lost majority (faults alone)';
 const OPERATOR: Cause = 'lost majority (operator step contributed)';
 
@@ -43,6 +44,21 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
   'an endless election': ['unexplained', [power], WHOLE, ['a1- b2 c3', 20], ['a1- b2* c3', 1]],
   'a long wait after an election': ['unexplained', [power], WHOLE, ['a1- b2 c3', 1], ['a1- b2* c3', 9]],
   'a long wait after the majority is back': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 5], [WHOLE, 20]],
+  'a majority that returns without an API server': [
+    'lost majority (prolonged by an API server outage)',
+    [power, kill, api],
+    WHOLE,
+    ['a1- b2- c3', 5],
+    [WHOLE, 60],
+  ],
+  'a long wait after the API server is back': [
+    'unexplained',
+    [power, kill, api],
+    WHOLE,
+    ['a1- b2- c3', 5],
+    [WHOLE, 90],
+  ],
+  'an API server outage alone': ['unexplained', [api], WHOLE, [WHOLE, 15]],
 };
 
 describe('a period without writes', () => {

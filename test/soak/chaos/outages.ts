@@ -11,6 +11,8 @@ const MAX_SAMPLE_GAP_MS = 3_000;
 const MAX_ELECTION_MS = 15_000;
 /** How long clients may need once there is a leader. After a lost majority, the Pods must also become endpoints again. */
 const MAX_RECONNECT_MS = { election: 3_000, lostMajority: 10_000 };
+/** The longest backoff of client-go's informers, after which kube-proxy watches a restarted API server again. */
+const INFORMER_BACKOFF_MS = 60_000;
 /** Samples are requests too, so one that is slow during an election can look like a lost majority. */
 const MAX_UNKNOWN_MS = 1_000;
 
@@ -19,6 +21,7 @@ export type Phase = Period & { readonly state: Availability; readonly sample: Sa
 export type Cause =
   | 'lost majority (faults alone)'
   | 'lost majority (operator step contributed)'
+  | 'lost majority (prolonged by an API server outage)'
   | 'leader election'
   | 'unexplained';
 export type Outage = Period & { readonly cause: Cause; readonly phases: readonly Phase[] };
@@ -45,7 +48,18 @@ const hasNewTerm = ({ from, to }: Period, samples: readonly Sample[]): boolean =
   return new Set(leaders).size > 1;
 };
 
-const classify = (period: Period, phases: readonly Phase[], samples: readonly Sample[]): Cause => {
+/** Without a majority all Pods leave the client Service, and they can return only through the API server. */
+const awaitsApiServer = (phase: Phase, actions: Evidence['actions']): boolean =>
+  phase.state === 'leader with a majority' &&
+  actions.some(
+    ({ kind, outcome, from, to }) =>
+      kind === 'stop-api-server' &&
+      outcome === 'applied' &&
+      from <= phase.from + MAX_RECONNECT_MS.lostMajority &&
+      phase.to <= to + INFORMER_BACKOFF_MS,
+  );
+
+const classify = (period: Period, phases: readonly Phase[], { samples, actions }: Evidence): Cause => {
   const has = (state: Availability): boolean => phases.some((phase) => phase.state === state);
   const hasContributed = has('majority lost to faults and an operator step');
   const lostMajority =
@@ -67,7 +81,12 @@ const classify = (period: Period, phases: readonly Phase[], samples: readonly Sa
     ).length > 0
   )
     return 'unexplained';
-  if (phases.some(({ state, from, to }) => to - from > limits[state])) return 'unexplained';
+  const overdue = phases.filter(({ state, from, to }) => to - from > limits[state]);
+  if (overdue.length > 0) {
+    return lostMajority && overdue.every((phase) => awaitsApiServer(phase, actions))
+      ? 'lost majority (prolonged by an API server outage)'
+      : 'unexplained';
+  }
   if (lostMajority)
     return hasContributed ? 'lost majority (operator step contributed)' : 'lost majority (faults alone)';
   return hasNewTerm(period, samples) && period.to - period.from <= MAX_ELECTION_MS + MAX_RECONNECT_MS.election
@@ -82,5 +101,5 @@ export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'r
     MIN_OUTAGE_MS,
   ).map((period) => {
     const phases = splitIntoPhases(period, recording);
-    return { ...period, phases, cause: classify(period, phases, recording.samples) };
+    return { ...period, phases, cause: classify(period, phases, recording) };
   });
