@@ -7,7 +7,7 @@
  * wrong method name for HashKV.
  */
 
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import {
   Channel,
   type ChannelCredentials,
@@ -80,6 +80,38 @@ const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCrede
 };
 
 /**
+ * grpc-js has no handshake timeout, and closing a channel leaves a connection open that is still in its handshake. Each
+ * attempt to reach a frozen member would leak a socket, and for good if its node then fails. The credentials' connector
+ * is the only place where grpc-js exposes its sockets.
+ */
+const closingSilentSockets = (own: ChannelCredentials): ChannelCredentials => {
+  const createConnector = own._createSecureConnector.bind(own);
+  own._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    let latest: { readonly tcp: Socket; secured?: Socket } | undefined;
+    let isClosed = false;
+    return {
+      waitForReady: () => connector.waitForReady(),
+      getCallCredentials: () => connector.getCallCredentials(),
+      connect: async (tcp) => {
+        if (isClosed) throw new Error('the channel is closed');
+        latest = { tcp };
+        const result = await connector.connect(tcp);
+        latest.secured = result.socket;
+        return result;
+      },
+      destroy: () => {
+        isClosed = true;
+        // grpc-js closes an established connection itself, once its calls have ended.
+        if (!latest?.secured?.bytesRead) latest?.tcp.destroy();
+        connector.destroy();
+      },
+    };
+  };
+  return own;
+};
+
+/**
  * Without an address family, gRPC creates a DNS resolver for each channel. With `https:`, etcd3 creates a TLS context
  * that is never used.
  */
@@ -104,7 +136,7 @@ export class EtcdChannel extends Etcd3 {
           : { 'grpc.ssl_target_name_override': tls.serverName, 'grpc.default_authority': tls.serverName }),
         // etcd3 creates a client per service, and each would otherwise open its own connection.
         channelFactoryOverride: (address: string, _: unknown, options: object) => {
-          channel ??= new Channel(address, channelCredentials(url, tls), options);
+          channel ??= new Channel(address, closingSilentSockets(channelCredentials(url, tls)), options);
           return channel;
         },
       },

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { getEventListeners } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import http2 from 'node:http2';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -132,6 +133,33 @@ describe('a connection to a member', () => {
     await client.alarms();
     assert.equal(stub.connections, 2);
     client.close();
+  });
+
+  for (const scheme of ['http', 'https']) {
+    test(`is closed if the member never answers the ${scheme} handshake`, async (t) => {
+      const frozen = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
+      t.after(() => frozen.close());
+      await once(frozen, 'listening');
+      const client = createMemberClient({ url: `${scheme}://127.0.0.1:${(frozen.address() as AddressInfo).port}` });
+      const call = expectEtcdError(client.alarms({ deadlineMs: 60_000 }));
+      const [socket] = await once(frozen, 'connection');
+      t.after(() => socket.destroy());
+      await once(socket, 'data');
+      client.close();
+      await Promise.all([call, once(socket, 'end', { signal: AbortSignal.timeout(20_000) })]);
+    });
+  }
+
+  test('stays open for a long call after another call has timed out', async () => {
+    await using stub = await Stub.listen();
+    const client = connect(stub);
+    const received = Promise.withResolvers<http2.ServerHttp2Stream>();
+    stub.respond = (_, stream) => void received.resolve(stream);
+    const long = expectEtcdError(client.alarms({ deadlineMs: 60_000 }));
+    const stream = await received.promise;
+    assert.equal((await expectEtcdError(client.alarms({ deadlineMs: 50 }))).reason, 'Timeout');
+    stream.respond({ 'grpc-status': 2, 'grpc-message': 'answered' }, { endStream: true });
+    assert.equal((await long).detail, 'answered');
   });
 
   test('is closed early only while too many are open', async () => {

@@ -56,7 +56,7 @@ export class SharedChannel {
     }
   }
 
-  /** Closes the connection, aborting any calls in flight. The next call opens a new one. */
+  /** Closes the connection once its calls have ended. The next call opens a new one. */
   disconnect(): void {
     clearTimeout(this.#idle);
     this.#wire?.close();
