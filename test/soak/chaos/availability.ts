@@ -18,6 +18,8 @@ export type Evidence = Pick<Recording, 'samples' | 'actions' | 'runtimeLog'>;
 const SAMPLE_SPAN_MS = 1_000;
 /** A fault or step stops being an excuse for a member that is still down this much later. */
 const RESTART_LIMIT_MS = 120_000;
+/** The kubelet retries a Pod's status every ten seconds, and may first wait as long for a request to time out. */
+const KUBELET_REPORT_MS = 20_000;
 /** How far back a membership change counts as a possible contribution. */
 export const LOOKBACK_MS = 30_000;
 
@@ -87,7 +89,14 @@ export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: E
     const followers = responding.filter(({ etcd }) => etcd?.leader === one.etcd?.id);
     return followers.includes(one) && reachesMajority(one, followers, voters.length);
   };
-  if (responding.some(leads)) return 'leader with a majority';
+  if (responding.some(leads)) {
+    // Kubernetes takes the Pods of an unplugged node out of the Service, until their kubelet reports them again.
+    const wasUnplugged = ({ node }: MemberSample): boolean =>
+      faults.some(({ kind, nodes, to }) => kind === 'unplug' && nodes?.includes(node) && at <= to + KUBELET_REPORT_MS);
+    return sample.endpoints === 0 && responding.filter(wasUnplugged).length > voters.length / 2
+      ? 'majority needs a link that was just healed'
+      : 'leader with a majority';
+  }
   if (hasMajority(voters, (member) => member.at === at)) {
     // TCP doubles its retransmission timeout, so a connection can stay silent for as long again as its link was cut.
     const lingering = faults.filter(({ from, to }) => from <= at && at <= to + (to - from));

@@ -62,6 +62,20 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
 };
 
 describe('a period without writes', () => {
+  test('without endpoints is explained only if the majority was on a node that was just unplugged', () => {
+    const samples = [0, 1, 2, 3, 4, 5].map((second) => ({ ...sample(second * 1_000, 'a1* b1 c3'), endpoints: 0 }));
+    const after = (node: string, to: number) =>
+      findOutages({
+        ...passing,
+        run: { ...passing.run, to: 5_000 },
+        samples,
+        actions: [fault('unplug', { nodes: [node], from: to - 25_000, to })],
+      })[0]?.cause;
+    assert.equal(after('n1', 0), FAULTS);
+    assert.equal(after('n3', 0), 'unexplained');
+    assert.equal(after('n1', -30_000), 'unexplained');
+  });
+
   for (const [name, [cause, ...input]] of Object.entries(cases)) {
     test(`with ${name} is classified as ${cause}`, () => assert.deepEqual(classify(...input), [cause]));
   }

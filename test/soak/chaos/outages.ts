@@ -40,12 +40,11 @@ const splitIntoPhases = ({ from, to }: Period, evidence: Evidence): Phase[] =>
 
 /** A quick election, such as a leadership transfer, falls between two samples but raises the term. */
 const hasNewTerm = ({ from, to }: Period, samples: readonly Sample[]): boolean => {
-  const leaders = samples
+  // Followers count too, because the old leader may have stopped responding well before its last heartbeat.
+  const terms = samples
     .filter(({ at }) => at >= from - MIN_OUTAGE_MS && at <= to + MIN_OUTAGE_MS)
-    .flatMap(({ members }) =>
-      members.flatMap(({ etcd }) => (etcd !== undefined && etcd.id === etcd.leader ? etcd.term : [])),
-    );
-  return new Set(leaders).size > 1;
+    .flatMap(({ members }) => members.flatMap(({ etcd }) => (etcd?.leader === undefined ? [] : etcd.term)));
+  return new Set(terms).size > 1;
 };
 
 /** Without a majority all Pods leave the client Service, and they can return only through the API server. */

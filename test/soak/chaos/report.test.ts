@@ -35,6 +35,10 @@ describe('the verdict of a chaos run', () => {
     'an unknown write that never happened': { history: [...passing.history, unknown] },
     'an injected kill': exited(137),
     'a power loss': { ...exited(255), actions: [fault('power-off', { nodes: ['n1'] })] },
+    'an exit without an API server or a log': {
+      ...exited(1),
+      actions: [fault('stop-api-server'), fault('stop-kubelet', { nodes: ['n1'] })],
+    },
     'a Lease lost without an API server': { ...lostLease, actions: [fault('stop-api-server')] },
   };
   for (const [name, change] of Object.entries(good)) test(`accepts ${name}`, () => assert.equal(failures(change), ''));

@@ -59,10 +59,12 @@ const isInjected = (exit: RuntimeExit, { actions, runtimeLog }: Evidence): boole
       return exit.podDeleted || during('kill-runtime') || during('power-off');
     default:
       return (
-        runtimeLog.some(
-          ({ pod, why, at }) =>
-            pod === exit.pod && why === 'lease lost' && exit.at > at - EXIT_TOLERANCE_MS && at >= exit.startedAt,
-        ) &&
+        // The container runtime stops with the kubelet, and the log of that time is lost.
+        (during('stop-kubelet') ||
+          runtimeLog.some(
+            ({ pod, why, at }) =>
+              pod === exit.pod && why === 'lease lost' && exit.at > at - EXIT_TOLERANCE_MS && at >= exit.startedAt,
+          )) &&
         (during('stop-api-server', LEASE_TOLERANCE_MS) || during('unplug', LEASE_TOLERANCE_MS))
       );
   }
