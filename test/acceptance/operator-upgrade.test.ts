@@ -41,7 +41,9 @@ type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknow
 async function listComposedResources(ns: TestNamespace): Promise<unknown[]> {
   const text = await ns.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
   return (JSON.parse(text) as { items: Composed[] }).items.map(({ kind, metadata, spec, data }) => {
-    const { name, uid, generation, labels } = metadata;
+    const { name, uid, generation } = metadata;
+    // Earlier releases lack this label, which only an admission policy reads.
+    const { [LABELS.generated]: _generated, ...labels } = metadata.labels as Record<string, string>;
     const { [ANNOTATIONS.rendering]: _, ...annotations } = metadata.annotations as Record<string, string>;
     if (kind !== 'EtcdQuorum') return { kind, name, uid, generation, labels, annotations, spec, data };
     // Earlier releases lack this field, which concerns only EtcdUsers. Adding it also raises the generation.
