@@ -4,6 +4,7 @@
  */
 import { type Clock, sleep } from '../../ports/clock.ts';
 import {
+  isKubeError,
   type Kube,
   KubeError,
   type KubeObject,
@@ -224,7 +225,11 @@ const fillStore = async <T extends KubeObject>(watch: Watch<T>): Promise<string>
   // could time out at each start. Its cache answers at once, but without pages, so it suits only these short
   // lists. After a 410 the list must be consistent, because that cache may be as stale as the rejected version.
   const fromCache = !watch.synced && watch.options.labelSelector !== undefined;
-  const { items, resourceVersion } = await listAll(watch, fromCache ? '0' : undefined);
+  const { items, resourceVersion } = await listAll(watch, fromCache ? '0' : undefined).catch((error: unknown) => {
+    // The Pods of about 8,000 clusters exceed the size limit of one response.
+    if (fromCache && isKubeError(error, 'Malformed')) return listAll(watch);
+    throw error;
+  });
   watch.unconfirmed = undefined;
   watch.store.replace(items, BigInt(resourceVersion));
   watch.synced = true;
