@@ -98,7 +98,7 @@ export const observedPod = async (
             pod: { name: metadata.name, ip, config },
             container: container.id,
             deleting,
-            ready: condition('Ready')?.status === 'True',
+            ready: isReady(pod),
           },
           signal,
         );
