@@ -100,6 +100,21 @@ describe("the count of each policy's clusters", () => {
     assert.deepEqual(status(), { matched: 2, violating: 0, waiting: 1 });
   });
 
+  test('includes one more of many clusters within an hour, but a violation in the next round', async () => {
+    const { cluster, pass, round, status, told } = await setup();
+    for (let n = 0; n < 30; n += 1) cluster(`c${n}`, { matched: ['gold'] });
+    await pass(MINUTE);
+    cluster('new', { matched: ['gold'] });
+    await round();
+    assert.equal(status()?.matched, 30);
+    assert.match((await told())[0] ?? '', /"matched"} 31$/);
+    await pass(55 * MINUTE);
+    assert.equal(status()?.matched, 31);
+    cluster('new', { matched: ['gold'], violations: { gold: 'spec.tls missing' } });
+    await round();
+    assert.equal(status()?.violating, 1);
+  });
+
   test('follows a new or edited policy within 75 seconds', async () => {
     const { fake, cluster, policy, pass, status } = await setup();
     await pass(MINUTE);

@@ -9,7 +9,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { WatchCache } from '../../adapters/kube/watch-cache.ts';
-import { countClusters, EVALUATION_GRACE_MS, type PolicyCounts } from '../../core/policies/counts.ts';
+import { countClusters, EVALUATION_GRACE_MS, isMinorChange, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { FIELD_MANAGER, type Log } from '../context.ts';
@@ -28,6 +28,8 @@ export type CountingContext = {
 
 const ROUND_MS = 300_000;
 const POLL_MS = 15_000;
+/** How long a minor change may stay out of the status. */
+const EXACT_ROUND_MS = 3_600_000;
 
 const writeCounts = async (
   kube: CountingContext['kube'],
@@ -51,6 +53,7 @@ const writeCounts = async (
 const countOnce = async (
   { kube, caches, clock, metrics }: CountingContext,
   policies: readonly Stored<EtcdPolicy>[],
+  isExact: boolean,
   signal: AbortSignal,
 ): Promise<void> => {
   if (!caches.claims.hasSynced()) return;
@@ -66,7 +69,9 @@ const countOnce = async (
       metrics.policyClusters.set({ policy: policy.metadata.name, state }, count);
     }
   }
-  for (const { policy, counts } of counted) await writeCounts(kube, policy, counts, signal);
+  for (const { policy, counts } of counted) {
+    if (isExact || !isMinorChange(policy.status, counts)) await writeCounts(kube, policy, counts, signal);
+  }
 };
 
 /** Changes when a policy is created, edited or deleted, but not when its status is written. */
@@ -88,8 +93,9 @@ export const runPolicyCounter = async (ctx: CountingContext, signal: AbortSignal
       versions = specVersions(policies);
       if (clock.now() >= Math.min(roundAt, recountAt)) {
         roundAt = clock.now() + ROUND_MS;
-        if (clock.now() >= recountAt) recountAt = Number.POSITIVE_INFINITY;
-        await countOnce(ctx, policies, signal);
+        const isExact = clock.now() >= recountAt;
+        if (isExact) recountAt = clock.now() + EXACT_ROUND_MS;
+        await countOnce(ctx, policies, isExact, signal);
         if (failed) log.info({}, 'resumed counting the EtcdClusters of each EtcdPolicy');
         failed = false;
       }

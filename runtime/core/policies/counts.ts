@@ -34,3 +34,13 @@ export const countClusters = (
     waiting: count((policy) => Object.hasOwn(policy?.waiting ?? {}, name)),
   };
 };
+
+/**
+ * Whether only `matched` has changed, by less than 5%. In a large fleet that happens all the time, and each write of a
+ * policy keeps Crossplane busy for minutes.
+ */
+export const isMinorChange = (status: EtcdPolicyStatus | undefined, counts: PolicyCounts): boolean =>
+  status?.matched !== undefined &&
+  status.violating === counts.violating &&
+  status.waiting === counts.waiting &&
+  Math.abs(counts.matched - status.matched) < status.matched * 0.05;
