@@ -11,6 +11,9 @@ import { serveHealth, serveMetrics } from './controllers/manager/endpoints.ts';
 import { readFlags } from './controllers/manager/flags.ts';
 import { createMetrics } from './controllers/manager/metrics.ts';
 
+// Small buffers are otherwise slices of a 64 KiB block, all of which one long-lived certificate keeps in memory.
+Buffer.poolSize = 0;
+
 const options = readFlags();
 
 const log = pino({

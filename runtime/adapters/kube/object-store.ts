@@ -2,8 +2,10 @@
  * Stores the latest known state of each object of one kind. Watch events, lists and write responses can arrive out of
  * order, but a stale one never overwrites a newer state or resurrects a deleted object.
  */
+
 import type { Clock } from '../../ports/clock.ts';
 import type { KubeObject, Stored } from '../../ports/kube.ts';
+import { shareEqual } from './share-equal.ts';
 
 export type ObjectKey = { readonly namespace: string; readonly name: string };
 
@@ -95,6 +97,7 @@ export const createObjectStore = <T extends KubeObject>(
   const index = createIndex<T>();
   const tombstones = createTombstones(clock);
   const listeners = new Set<ChangeListener<T>>();
+  let latestID = '';
 
   const emit = (object: Stored<T>, before: Stored<T> | undefined, after: Stored<T> | undefined): void => {
     const key = { namespace: object.metadata.namespace ?? '', name: object.metadata.name };
@@ -131,6 +134,9 @@ export const createObjectStore = <T extends KubeObject>(
     if (entry !== undefined && entry.object.metadata.uid !== uid) drop(entry.object, version);
     const before = entries.get(id);
     if (before !== undefined) index.remove(id, before);
+    // An object mostly repeats its last version, or its predecessor in a list, which tends to be from the same cluster.
+    shareEqual(object, (before ?? entries.get(latestID))?.object);
+    latestID = id;
     const next: Entry<T> = { object, version, index: indexOf?.(object) };
     entries.set(id, next);
     index.add(id, next);

@@ -1,0 +1,18 @@
+const isContainer = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
+
+/**
+ * Replaces the parts of the parsed JSON `value` that are equal in `other` with references to those, which frees their
+ * memory. Neither may be mutated afterwards. Returns whether the two are equal as a whole, including key order.
+ */
+export const shareEqual = (value: unknown, other: unknown): boolean => {
+  if (value === other) return true;
+  if (!isContainer(value) || !isContainer(other) || Array.isArray(value) !== Array.isArray(other)) return false;
+  const [keys, otherKeys] = [Object.keys(value), Object.keys(other)];
+  let isEqual = keys.length === otherKeys.length;
+  for (const [index, key] of keys.entries()) {
+    const isShared = Object.hasOwn(other, key) && shareEqual(value[key], other[key]);
+    if (isShared) value[key] = other[key];
+    isEqual &&= isShared && key === otherKeys[index];
+  }
+  return isEqual;
+};
