@@ -13,12 +13,14 @@ export type IdlePolicy = {
   timeoutMs(): number;
 };
 
-/** A connection takes about 60 KiB, or twice that with TLS. This many serve 200 clusters of three. */
-const MAX_KEPT = 600;
+/** A connection takes about 60 KiB, or twice that with TLS. This many serve 130 clusters of three. */
+const MAX_KEPT = 400;
+/** Longer than the longest interval between two polls. */
+const IDLE_MS = 150_000;
 /** Long enough for the calls of one reconcile, and for the polling during a change, to share a connection. */
 const CROWDED_IDLE_MS = 2_000;
 
-export const createIdlePolicy = (idleMs = 120_000, maxKept = MAX_KEPT): IdlePolicy => {
+export const createIdlePolicy = (idleMs = IDLE_MS, maxKept = MAX_KEPT): IdlePolicy => {
   const open = new Set<SharedChannel>();
   return { open, timeoutMs: () => (open.size > maxKept ? Math.min(idleMs, CROWDED_IDLE_MS) : idleMs) };
 };

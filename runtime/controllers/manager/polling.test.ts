@@ -16,7 +16,7 @@ const fleet = (size: number, waitedMs: number) => {
 
 test('a stuck cluster is polled less often the longer it waits and the more clusters there are', () => {
   const delay = (size: number, waitedMs: number) => fleet(size, waitedMs).backOff('shop/c0', 'stuck', 500);
-  assert.deepEqual([delay(300, 3_000), delay(300, 300_000), delay(1_000, 3_600_000)], [500, 30_000, 60_000]);
+  assert.deepEqual([delay(300, 3_000), delay(300, 300_000), delay(1_000, 3_600_000)], [500, 30_000, 120_000]);
   assert.equal(delay(3, 3_600_000), 500);
 });
 
@@ -24,9 +24,9 @@ test('any progress restores the requested delay', () => {
   assert.equal(fleet(300, 300_000).backOff('shop/c0', 'starting', 500), 500);
 });
 
-test('settled clusters are checked every 10 to 60 seconds', () => {
+test('settled clusters are checked every 10 to 120 seconds', () => {
   assert.deepEqual(
     [1, 250, 5_000].map((size) => fleet(size, 0).resyncMs()),
-    [10_000, 30_000, 60_000],
+    [10_000, 30_000, 120_000],
   );
 });

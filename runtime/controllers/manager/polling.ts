@@ -3,7 +3,7 @@
 /** Polling every cluster at this interval per cluster makes about eight reconciles a second. */
 const MS_PER_CLUSTER = 120;
 const MIN_RESYNC_MS = 10_000;
-const MAX_POLL_MS = 60_000;
+const MAX_POLL_MS = 120_000;
 /** What no watch reports is noticed late by at most this share of the time that the cluster has already waited. */
 const LATENESS = 0.1;
 
