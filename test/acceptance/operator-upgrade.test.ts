@@ -9,12 +9,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { secondsSince } from '../../scripts/lib/progress.ts';
-import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
 import { condition, edit, getCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { allKinds, onSameCluster, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
+import { allKinds, onSameCluster, type TestNamespace } from '../e2e/namespace.ts';
 import { readClientTls, type SecureTraffic, secureTraffic } from '../e2e/secure-traffic.ts';
 import {
   FIRST_RELEASE,
@@ -26,6 +25,7 @@ import {
   publishPreviousRelease,
   publishThisCommit,
   RELEASE_BEFORE,
+  runningImages,
   timeout,
 } from './releases.ts';
 import { createTenClusters } from './ten-clusters.ts';
@@ -58,30 +58,6 @@ const listMemberContainers = async (ns: TestNamespace): Promise<string[]> =>
     const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
     return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
   });
-
-/** Returns the controller and function images once no Pod runs any other image and a controller Pod holds the Lease. */
-async function runningImages(ns: TestNamespace): Promise<string[]> {
-  const system = useNamespace(ns, systemNamespace);
-  const probe = async (): Promise<string[]> => {
-    const runtimes = await system.list(allKinds.pods);
-    const functions = await useNamespace(ns, 'crossplane-system').list(allKinds.pods, 'pkg.crossplane.io/function');
-    const images = [...runtimes, ...functions].map(
-      ({ spec, status }) => status?.containerStatuses?.[0]?.ready && spec?.containers[0]?.image,
-    );
-    const runtime = await system.kubectl(['get', 'deployment', runtimeName, '-o', 'jsonpath={.spec..image}']);
-    const named = await ns.kubectl(['get', 'function.pkg/function-etcd', '-o', 'jsonpath={.spec.package}']);
-    // Crossplane omits the tag if there is a digest.
-    const pack = named.replace(/:[^/:]+@/, '@');
-    assert.deepEqual(images, [runtime, runtime, pack, pack]);
-    const holder = (await system.get(allKinds.leases, runtimeName))?.spec?.holderIdentity;
-    assert.ok(
-      runtimes.some(({ metadata }) => holder?.startsWith(metadata.name)),
-      `the Lease is held by ${holder}`,
-    );
-    return [runtime, pack];
-  };
-  return eventually('only the expected operator version is running', probe, { ...timeout, everyMs: 3_000 });
-}
 
 /**
  * Crossplane may not call the new function for up to an hour. Pausing and resuming forces a call, and `Synced` shows

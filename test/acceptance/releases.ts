@@ -2,6 +2,7 @@
  * Publishes this commit and earlier releases to the registry of a fresh local cluster, so that tests can install them
  * as users do.
  */
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +18,8 @@ import { type Cluster, namedKubeconfig, type OptionalAddon } from '../cluster/cl
 import { ensureProgram } from '../cluster/debian.ts';
 import { registryAddress } from '../cluster/layout.ts';
 import { down, up } from '../cluster/lifecycle.ts';
-import { reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { allKinds, reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
 /** The commit of the previous release. Update it after each release (docs/design/packaging.md#upgrade-tests). */
 export const RELEASE_BEFORE = '2a6264e';
@@ -120,3 +122,27 @@ export const installChart = (cluster: Cluster, chart: readonly string[]): Promis
     '--take-ownership',
     '--reset-values',
   );
+
+/** Returns the controller and function images once no Pod runs any other image and a controller Pod holds the Lease. */
+export async function runningImages(ns: TestNamespace): Promise<string[]> {
+  const system = useNamespace(ns, systemNamespace);
+  const probe = async (): Promise<string[]> => {
+    const runtimes = await system.list(allKinds.pods);
+    const functions = await useNamespace(ns, 'crossplane-system').list(allKinds.pods, 'pkg.crossplane.io/function');
+    const images = [...runtimes, ...functions].map(
+      ({ spec, status }) => status?.containerStatuses?.[0]?.ready && spec?.containers[0]?.image,
+    );
+    const runtime = await system.kubectl(['get', 'deployment', runtimeName, '-o', 'jsonpath={.spec..image}']);
+    const named = await ns.kubectl(['get', 'function.pkg/function-etcd', '-o', 'jsonpath={.spec.package}']);
+    // Crossplane omits the tag if there is a digest.
+    const pack = named.replace(/:[^/:]+@/, '@');
+    assert.deepEqual(images, [runtime, runtime, pack, pack]);
+    const holder = (await system.get(allKinds.leases, runtimeName))?.spec?.holderIdentity;
+    assert.ok(
+      runtimes.some(({ metadata }) => holder?.startsWith(metadata.name)),
+      `the Lease is held by ${holder}`,
+    );
+    return [runtime, pack];
+  };
+  return eventually('only the expected operator version is running', probe, { ...timeout, everyMs: 3_000 });
+}

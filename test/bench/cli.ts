@@ -1,8 +1,9 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command. `fleet` takes long and runs only if it is named.
+ * a missed budget is reported but does not fail the command. `fleet` and `resize` run only if they are named.
  */
+
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
@@ -14,6 +15,7 @@ import { benchFunction, type Measurement } from './function.ts';
 import { benchPolicy } from './policy.ts';
 import { printMeasurement } from './print.ts';
 import { benchRenewal } from './renewal.ts';
+import { benchResize } from './resize.ts';
 import { benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { benchUpgrade } from './upgrade.ts';
@@ -41,7 +43,10 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   settled: onCluster(benchSettled),
   users: onCluster(benchUsers),
   fleet: benchFleet,
+  resize: benchResize,
 };
+/** The first takes an hour, and the second replaces the local cluster. */
+const ONLY_IF_NAMED = ['fleet', 'resize'];
 
 const requested = process.argv.slice(2);
 const unknown = requested.filter((name) => !(name in benches));
@@ -50,7 +55,7 @@ if (unknown.length > 0) {
   process.exitCode = 1;
 } else {
   for (const [name, bench] of Object.entries(benches)) {
-    if (requested.length > 0 ? !requested.includes(name) : name === 'fleet') continue;
+    if (requested.length > 0 ? !requested.includes(name) : ONLY_IF_NAMED.includes(name)) continue;
     console.log(`\n== ${name} (load average at start: ${(loadavg()[0] ?? 0).toFixed(1)})`);
     for (const measurement of await bench()) printMeasurement(measurement);
   }

@@ -19,7 +19,7 @@ const TIMEOUT_MS = 300_000;
  * Long enough for Crossplane's circuit-breaker budget to refill after a change. An open breaker would slow down later
  * runs.
  */
-const BETWEEN_CHANGES_MS = 30_000;
+export const BETWEEN_CHANGES_MS = 30_000;
 
 /** The best and worst times of cozystack/etcd-operator, measured side by side on the local cluster (docs/reference/benchmarks.md). */
 const PEER = {
@@ -159,7 +159,7 @@ export const benchBootstrap = async (): Promise<Measurement[]> => [
   ),
 ];
 
-const setReplicas = async (ns: TestNamespace, name: string, replicas: number): Promise<number> => {
+export const setReplicas = async (ns: TestNamespace, name: string, replicas: number): Promise<number> => {
   await ns.kube.mergePatch({ resource: allKinds.etcdclusters, namespace: ns.namespace, name }, { spec: { replicas } });
   return replicas;
 };
