@@ -224,7 +224,7 @@ describe('every step', () => {
       const after = (seconds: number, environment: Environment = stuck): number | undefined =>
         compose({ ...request(step, environment), calledAt: Date.parse(lastTransitionTime) + seconds * 1_000 })
           .ttlSeconds;
-      assert.deepEqual([after(29), after(30), after(90)], [5, 60, 1_800]);
+      assert.deepEqual([after(9), after(10), after(90)], [5, 60, 1_800]);
       const open = { type: 'Responsive', status: 'False', lastTransitionTime };
       assert.equal(after(200, { ...stuck, status: { conditions: [open] } }), 5);
     });

@@ -63,7 +63,7 @@ export const SETTLED_SECONDS = 60;
 export const IDLE_SECONDS = 3600;
 
 /** A cluster that is not settled counts as stuck once no condition has changed for this long. */
-const STUCK_MS = 30_000;
+const STUCK_MS = 10_000;
 /** Less than {@link SETTLED_SECONDS} minus Crossplane's jitter, so that one poll confirms the last change. */
 const QUIET_MS = 50_000;
 
