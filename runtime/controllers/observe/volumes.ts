@@ -11,15 +11,32 @@ import { fetchLatestWarning } from './warnings.ts';
 /** How long a volume may be pending before the controller checks for a cause, because provisioning takes a moment. */
 const PROVISIONING_GRACE_MS = 4_000;
 
-/** Fetches the provisioner's latest warning. */
-const fetchProvisioningWarning = async (
-  ctx: ControllerContext,
-  { metadata, status }: Stored<PersistentVolumeClaim>,
+const MAX_WARNING_AGE_MS = 120_000;
+
+/** Keyed by the cached object, so that any change to the volume starts over. */
+const warnings = new WeakMap<
+  PersistentVolumeClaim,
+  { readonly message: string | undefined; readonly since: number; readonly until: number }
+>();
+
+/**
+ * Fetches the provisioner's latest warning, less often the longer it stays the same. For each request, the API server
+ * reads all Events of the namespace from its etcd.
+ */
+export const fetchProvisioningWarning = async (
+  { kube, clock }: Pick<ControllerContext, 'kube' | 'clock'>,
+  volume: Stored<PersistentVolumeClaim>,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const age = ctx.clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
+  const { metadata, status } = volume;
+  const age = clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
   if (status?.phase === 'Bound' || age < PROVISIONING_GRACE_MS) return undefined;
-  return fetchLatestWarning(ctx.kube, metadata, signal);
+  const [last, now] = [warnings.get(volume), clock.elapsed()];
+  if (last !== undefined && now < last.until) return last.message;
+  const message = await fetchLatestWarning(kube, metadata, signal);
+  const since = last !== undefined && last.message === message ? last.since : now;
+  warnings.set(volume, { message, since, until: now + Math.min(MAX_WARNING_AGE_MS, (now - since) / 2) });
+  return message;
 };
 
 /** Whether the volume's node must be looked up, because the Pod is not scheduled or its node will not come back. */
