@@ -1,11 +1,9 @@
 /** Measures healthy clusters: their steady state, a restart of the runtime and the loss of a zone. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { SETTLED_SECONDS } from '../../../functions/composing/cluster-state.ts';
 import { type Fleet, startRuntime } from './context.ts';
 import { FLEET_PORTS, fetchLocal } from './layout.ts';
 import { isWhole, MEMBERS, populate } from './populate.ts';
 import {
-  countCompositions,
   countRequests,
   loadBaseline,
   measureUsage,
@@ -17,6 +15,7 @@ import {
   snapshotHeap,
   sum,
   type Usage,
+  waitUntilCalm,
   withProfiles,
 } from './usage.ts';
 import { secondsFrom } from './wait.ts';
@@ -39,22 +38,6 @@ const startWarmRuntime = async (fleet: Fleet, size: number): Promise<void> => {
   await command('/forget-checks');
   await startRuntime(fleet);
   await waitUntilChecked(fleet, size);
-};
-
-/** Crossplane recomposes a cluster a minute after its last change, and then hourly. */
-const waitUntilCalm = async ({ settings, check }: Fleet, size: number): Promise<void> => {
-  const stepSeconds = 5;
-  const steps = Math.ceil((SETTLED_SECONDS * 1.1) / stepSeconds);
-  const counts: number[] = [];
-  for (let waited = 0; waited < settings.calmSeconds; waited += stepSeconds) {
-    await check();
-    const count = await countCompositions();
-    const earlier = counts.at(-steps);
-    if (earlier !== undefined && count - earlier <= size / 20) return;
-    counts.push(count);
-    await pause(stepSeconds * 1_000);
-  }
-  console.log(`  Crossplane was not seen to be calm within ${settings.calmSeconds} s`);
 };
 
 const measureSteadyState = async (fleet: Fleet, size: number): Promise<void> => {

@@ -7,7 +7,16 @@ import { resources } from '../../../runtime/ports/kube.ts';
 import { type Fleet, startRuntime } from './context.ts';
 import { STUCK_PREFIX } from './layout.ts';
 import { createCluster, createNamespace, hasCondition, inNamespaces, isWhole, MEMBERS, populate } from './populate.ts';
-import { loadBaseline, measureUsage, print, printUsage, saveBaseline, snapshotHeap, sum } from './usage.ts';
+import {
+  loadBaseline,
+  measureUsage,
+  print,
+  printUsage,
+  saveBaseline,
+  snapshotHeap,
+  sum,
+  waitUntilCalm,
+} from './usage.ts';
 import { secondsFrom } from './wait.ts';
 
 const CPU_GOAL_PERCENT = 15;
@@ -51,6 +60,13 @@ const timeTasks = async (fleet: Fleet): Promise<Timings> => {
   return { 'new cluster': median('new cluster'), repair: median('repair') };
 };
 
+const measureWindow = async (fleet: Fleet, title: string, label: string): Promise<void> => {
+  const usage = await measureUsage(fleet, label);
+  printUsage(title, usage);
+  const total = sum(Object.values(usage).map(({ cpuPercent }) => cpuPercent));
+  print(`${title}: all three, share of one CPU`, total, '%', CPU_GOAL_PERCENT);
+};
+
 export const measureStuckFleet = async (fleet: Fleet): Promise<void> => {
   const size = Math.max(fleet.settings.stuck, inNamespaces(STUCK_PREFIX, fleet.clusters.list()).length);
   let idle = await loadBaseline<Timings>(fleet);
@@ -67,14 +83,10 @@ export const measureStuckFleet = async (fleet: Fleet): Promise<void> => {
   await startRuntime(fleet);
   await pause(fleet.settings.stuckSeconds * 1_000);
   const title = `${size} stuck`;
-  const usage = await measureUsage(fleet, `stuck-${size}`);
-  printUsage(title, usage);
-  print(
-    `${title}: all three, share of one CPU`,
-    sum(Object.values(usage).map(({ cpuPercent }) => cpuPercent)),
-    '%',
-    CPU_GOAL_PERCENT,
-  );
+  // Every cluster becomes Degraded after five minutes, which falls into the first window.
+  await measureWindow(fleet, title, `stuck-${size}`);
+  await waitUntilCalm(fleet, size);
+  await measureWindow(fleet, `${title}, later`, `stuck-later-${size}`);
 
   const busy = await timeTasks(fleet);
   for (const task of TASKS) {

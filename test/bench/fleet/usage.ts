@@ -1,10 +1,12 @@
 /** Reads what the processes of a fleet use and do. */
+
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { SETTLED_SECONDS } from '../../../functions/composing/cluster-state.ts';
 import { printMeasurement } from '../print.ts';
 import { readCpuSeconds, readMemory } from '../process.ts';
 import { CLUSTER_RECONCILES } from '../settled.ts';
@@ -31,7 +33,23 @@ const sumSeries = async (name: Component, series: RegExp): Promise<number> => {
   return sum(Array.from(text.matchAll(series), ([, count]) => Number(count)));
 };
 
-export const countCompositions = (): Promise<number> => sumSeries('crossplane', CLUSTER_RECONCILES);
+const countCompositions = (): Promise<number> => sumSeries('crossplane', CLUSTER_RECONCILES);
+
+/** Crossplane recomposes a cluster a minute after its last change, and then hourly. */
+export const waitUntilCalm = async ({ settings, check }: Fleet, size: number): Promise<void> => {
+  const stepSeconds = 5;
+  const steps = Math.ceil((SETTLED_SECONDS * 1.1) / stepSeconds);
+  const counts: number[] = [];
+  for (let waited = 0; waited < settings.calmSeconds; waited += stepSeconds) {
+    await check();
+    const count = await countCompositions();
+    const earlier = counts.at(-steps);
+    if (earlier !== undefined && count - earlier <= size / 20) return;
+    counts.push(count);
+    await pause(stepSeconds * 1_000);
+  }
+  console.log(`  Crossplane was not seen to be calm within ${settings.calmSeconds} s`);
+};
 
 /** The runtime's API requests since it started, under keys such as `get pods`. */
 export const countRequests = async (): Promise<Counts> => {
