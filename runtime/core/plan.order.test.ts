@@ -232,6 +232,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },
   'lockConfig, openToClients': { free: 'a member is opened to clients only once its own configuration is locked' },
 
+  'protectLastEndpoint, dataLost': { free: 'a cluster that has lost its data has no endpoint to protect' },
   'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
   'quorumLost, waitForMemberList': {
     both: () => observed('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), UNRESPONSIVE),

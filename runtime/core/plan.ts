@@ -36,6 +36,7 @@ import { defragment } from './defragmentation/run.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
 import { bringBack, deleteExpired } from './deletion/undelete.ts';
 import { commitEntry } from './members/commit-entry.ts';
+import { protectLastEndpoint, setBudget } from './members/disruption-budget.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { observedAfterEnd } from './members/end-operation.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
@@ -45,7 +46,7 @@ import { unknownMembers } from './members/orphans.ts';
 import { deleteLeftovers, replaceMember, replacementBlocked, returnUnusedSlot, scale } from './members/replacement.ts';
 import { pause, recreatePods } from './members/restart.ts';
 import { labelAgain } from './members/unlabelled.ts';
-import { dataLost, quorumLost, setBudget, waitForMemberList } from './quorum-loss/quorum.ts';
+import { dataLost, quorumLost, waitForMemberList } from './quorum-loss/quorum.ts';
 import { deleteLostVolumes, recoverQuorum } from './quorum-loss/recovery.ts';
 import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
@@ -162,6 +163,8 @@ export const PHASES: readonly Phase[] = [
     openToClients,
   }),
   phase('no quorum', isUnlisted, {
+    // The rules below wait until quorum returns, which is too late for this one.
+    protectLastEndpoint,
     // quorumLost would also return a step, but with a less specific message.
     dataLost,
     // Reports the recovery options to the user, whereas waitForMemberList only waits.

@@ -7,6 +7,7 @@ import type { Rule } from './cluster/rule.ts';
 import type { ClusterState } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
+import { lowerBudget, setBudget } from './members/disruption-budget.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients } from './members/identity.ts';
 import { dataLost, quorumLost, waitForMemberList } from './quorum-loss/quorum.ts';
@@ -48,6 +49,7 @@ export const evaluateWhileSuspended = (rule: Rule, s: ClusterState): Step | unde
   // A restore or recovery has taken the members out of service on purpose.
   if ((rule === openToClients || rule === lockConfig) && isReplacingData(s.quorum?.status)) return undefined;
   if (ACTING.has(rule)) return rule.evaluate(s);
+  if (rule === setBudget) return lowerBudget(s);
   const step = REPORTING.has(rule) ? rule.evaluate(s) : undefined;
   // This only writes a lost record again, without which the old members could not be observed.
   if (step?.do === 'BeginTakeover' && s.clusterID !== undefined) return step;

@@ -105,6 +105,14 @@ test(
       WAIT,
     );
     await assertDrainsRefused(ns);
+
+    // Quorum returns while nothing can verify those two, so the third member is the only endpoint.
+    await withoutRuntime(ns.cluster, async () => {
+      await ns.cluster.faults?.healAll();
+      await waitForHealthy(ns, 'demo', 3);
+      await assertDrainsRefused(ns);
+    });
+    await drain(ns, 'n3', 90);
   }),
 );
 

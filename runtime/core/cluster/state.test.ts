@@ -65,6 +65,37 @@ describe('the PodDisruptionBudget', () => {
     assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2 });
   });
 
+  it('cannot be satisfied by unverified voters alone while there is no quorum', () => {
+    const raisedTo = (unverified: number, budget = 2) => {
+      const slots = [0, 1, 2].map((i) =>
+        voter(i, 'locked')
+          .replace(/ \| answers [^|]*/, ' ')
+          .replace('ready voter proven', i < unverified ? '' : 'voter proven'),
+      );
+      const observed = parseObserved(['formed c1', 'want 3', `budget ${budget}`, ...slots].join('\n'));
+      Object.assign(observed.quorum?.status ?? {}, { voters: ['demo-0', 'demo-1', 'demo-2'] });
+      const { step } = plan(observed);
+      return step.do === 'SetBudget' ? step.minAvailable : step.do;
+    };
+    assert.deepEqual([raisedTo(1), raisedTo(2), raisedTo(2, 3), raisedTo(3)], ['Wait', 3, 'Wait', 'Wait']);
+  });
+
+  it('is lowered again with quorum, even if the cluster is suspended or waits for a learner', () => {
+    const raised = cluster(3, 'budget 3');
+    const suspended = parseObserved(raised);
+    Object.assign(suspended.quorum?.spec ?? {}, { suspend: true });
+    const learner = 'slot 3 inc=ddddd begun=ddddd | pod ddddd running | volume ddddd';
+    const adding = parseObserved(
+      `${raised.replace('want 3', 'want 5').replace('2-ccccc=c1', '$& 3-ddddd=d1/learner')}\n${learner}`,
+    );
+    Object.assign(adding.quorum?.status ?? {}, {
+      operation: { kind: 'AddMember', target: 'demo-3', incarnation: 'ddddd' },
+    });
+    for (const observed of [parseObserved(raised), suspended, adding])
+      assert.deepEqual(plan(observed).step, { do: 'SetBudget', minAvailable: 2 });
+    assert.equal(plan(adding).rule, 'continueChange');
+  });
+
   it('does not count a learner', () => {
     const learner = cluster(3).replace('2-ccccc=c1', '2-ccccc=c1/learner');
     const { step } = plan(parseObserved(learner));

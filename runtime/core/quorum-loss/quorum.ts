@@ -1,21 +1,13 @@
-/** Rules for clusters without quorum, and for the PodDisruptionBudget that protects quorum from evictions. */
+/** Rules for clusters without quorum. */
 
 import { incarnationName } from '../../../api/names.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import {
-  type Bootstrapped,
-  type ClusterState,
-  type Listed,
-  majority,
-  type Slot,
-  type Unlisted,
-} from '../cluster/state.ts';
+import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
-import { metadataRecord } from '../pods/template-metadata.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
 import { lostWithOldMembers, mayOldMembersHaveData } from './old-members.ts';
 import {
@@ -189,27 +181,4 @@ export const waitForMemberList: Rule<Unlisted> = {
   about: 'MemberList',
   evaluate: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),
-};
-
-export const setBudget: Rule<Listed> = {
-  evaluate: (s) => {
-    const { membership, budget: present } = s.observed;
-    if (s.observed.budgetTaken === true) return undefined;
-    const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
-    // A single member gets no budget, because it would block every drain without protecting quorum.
-    const minAvailable = voters > 1 ? majority(voters) : undefined;
-    const extra = s.quorum.spec.additionalMetadata;
-    const metadata = extra === undefined ? undefined : metadataRecord(extra);
-    if (present?.deleting === true) return undefined;
-    const isUpToDate =
-      present === undefined
-        ? minAvailable === undefined
-        : present.minAvailable === minAvailable &&
-          present.outdated !== true &&
-          (minAvailable === undefined || present.metadata === metadata);
-    // A new EtcdQuorum does not reference the PodDisruptionBudget yet, and `crossplane resource trace` shows only
-    // referenced objects.
-    const isReferenced = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
-    return isUpToDate && isReferenced ? undefined : { do: 'SetBudget', minAvailable };
-  },
 };

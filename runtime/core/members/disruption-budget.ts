@@ -1,0 +1,52 @@
+/** Decides how many voters the PodDisruptionBudget protects. */
+import type { Rule } from '../cluster/rule.ts';
+import { type ClusterState, isListed, type Listed, majority, type Unlisted } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
+import { metadataRecord } from '../pods/template-metadata.ts';
+
+export const setBudget: Rule<Listed> = {
+  evaluate: (s) => {
+    const { membership, budget: present } = s.observed;
+    if (s.observed.budgetTaken === true) return undefined;
+    const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
+    // A single member gets no budget, because it would block every drain without protecting quorum.
+    const minAvailable = voters > 1 ? majority(voters) : undefined;
+    const extra = s.quorum.spec.additionalMetadata;
+    const metadata = extra === undefined ? undefined : metadataRecord(extra);
+    if (present?.deleting === true) return undefined;
+    const isUpToDate =
+      present === undefined
+        ? minAvailable === undefined
+        : present.minAvailable === minAvailable &&
+          present.outdated !== true &&
+          (minAvailable === undefined || present.metadata === metadata);
+    // A new EtcdQuorum does not reference the PodDisruptionBudget yet, and `crossplane resource trace` shows only
+    // referenced objects.
+    const isReferenced = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
+    return isUpToDate && isReferenced ? undefined : { do: 'SetBudget', minAvailable };
+  },
+};
+
+/**
+ * Restarted voters count for the budget as soon as quorum returns, but join the client Service only once the controller
+ * has verified them. If they alone satisfied the budget, a drain could evict every endpoint in between.
+ */
+export const protectLastEndpoint: Rule<Unlisted> = {
+  evaluate: ({ observed: { budget, budgetTaken }, occupied, quorum }) => {
+    if (budget?.minAvailable === undefined || budget.deleting || budgetTaken === true) return undefined;
+    const voters = occupied.filter(({ member }) => quorum.status.voters?.includes(member.name));
+    const unverified = voters.filter(({ pod }) => pod?.voterRole === false).length;
+    return unverified >= budget.minAvailable && voters.some(({ pod }) => pod?.voterRole === true)
+      ? { do: 'SetBudget', minAvailable: unverified + 1 }
+      : undefined;
+  },
+  // A rejected write must not hide the recovery options.
+  deferOnFailure: () => true,
+};
+
+/** Undoes {@link protectLastEndpoint} while an operation or a suspension keeps {@link setBudget} from running. */
+export const lowerBudget = (s: ClusterState): Step | undefined => {
+  const step = isListed(s) ? setBudget.evaluate(s) : undefined;
+  const isLower = step?.do === 'SetBudget' && (step.minAvailable ?? 0) < (s.observed.budget?.minAvailable ?? 0);
+  return isLower ? step : undefined;
+};
