@@ -13,15 +13,22 @@ import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoi
 export const STATUS_DEADLINE_MS = 1_000;
 /** The deadline for a terminating Pod, which probably will not respond and would otherwise delay every reconcile. */
 const TERMINATING_DEADLINE_MS = 150;
-/**
- * The deadline for a ready member that this process has not reached yet. A new leader opens the connections to all its
- * clusters at once, and must not report healthy members as unreachable because it is busy itself.
- */
-const FIRST_CONTACT_DEADLINE_MS = 5_000;
+const MAX_HEALTHY_DEADLINE_MS = 5_000;
+const DEADLINE_MS_PER_CLUSTER = 10;
 /** The deadline for requests that need a quorum. */
 export const QUORUM_DEADLINE_MS = 2_000;
 /** Far more than the loss of a zone causes in a shard. */
 const MAX_UNRESPONSIVE = 20_000;
+
+/**
+ * The deadline for a member that shows no sign of trouble. It is longer while the controller itself may be the slow
+ * side: on first contact, when it connects to all clusters at once, and in a large fleet. Reporting such members as
+ * unreachable would cause writes and retries that add to the load.
+ */
+const healthyDeadlineMs = ({ lastSeen }: ControllerContext, cluster: ClusterName): number =>
+  lastSeen.has(clusterKey(cluster))
+    ? Math.min(MAX_HEALTHY_DEADLINE_MS, Math.max(STATUS_DEADLINE_MS, lastSeen.size * DEADLINE_MS_PER_CLUSTER))
+    : MAX_HEALTHY_DEADLINE_MS;
 
 const requestStatus = async (
   ctx: ControllerContext,
@@ -103,8 +110,7 @@ export const probeMember = async (
   signal: AbortSignal,
 ): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
   const entries = ctx.unresponsive.get(container);
-  const isFirstContact = ready && entries === undefined && !ctx.lastSeen.has(clusterKey(cluster));
-  const deadlineMs = isFirstContact ? FIRST_CONTACT_DEADLINE_MS : STATUS_DEADLINE_MS;
+  const deadlineMs = ready && entries === undefined ? healthyDeadlineMs(ctx, cluster) : STATUS_DEADLINE_MS;
   const [{ etcd, error }, metrics] = await Promise.all([
     requestStatus(ctx, cluster, pod, signal, deleting ? TERMINATING_DEADLINE_MS : deadlineMs),
     entries === undefined || deleting ? undefined : fetchMetrics(ctx, pod.ip, signal),
@@ -140,12 +146,16 @@ export const fetchMemberList = async (
   );
   const candidates = withLeader.toSorted((a, b) => Number(isLeader(b)) - Number(isLeader(a)));
   if (candidates.length === 0) return unknown('no reachable member has a leader');
+  const deadlineMs = Math.max(
+    QUORUM_DEADLINE_MS,
+    withLeader.length === pods.length ? healthyDeadlineMs(ctx, cluster) : 0,
+  );
   let why = '';
   for (const { ip, name, config, tlsName } of candidates.slice(0, 2)) {
     if (ip === undefined) continue;
     try {
       const client = ctx.clientFactory.client(cluster, { name, ip, config, tlsName });
-      return known(await client.memberList({ linearizable: true }, { signal, deadlineMs: QUORUM_DEADLINE_MS }));
+      return known(await client.memberList({ linearizable: true }, { signal, deadlineMs }));
     } catch (error) {
       why = `${name}: ${error instanceof Error ? error.message : String(error)}`;
     }
