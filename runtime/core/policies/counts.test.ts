@@ -11,10 +11,11 @@ const policy = (name: string, ageMs = 3_600_000): Pick<EtcdPolicy, 'metadata'> =
 const cluster = (
   found: EtcdClusterPolicy,
   status: 'True' | 'False' | 'Unknown' = 'True',
+  reason = 'x',
 ): Pick<EtcdCluster, 'status'> => ({
   status: {
     policy: found,
-    conditions: [{ type: 'PolicyCompliant', status, reason: 'x', lastTransitionTime: '2029-12-31T00:00:00Z' }],
+    conditions: [{ type: 'PolicyCompliant', status, reason, lastTransitionTime: '2029-12-31T00:00:00Z' }],
   },
 });
 const begun: Pick<EtcdCluster, 'status'> = {};
@@ -48,6 +49,12 @@ describe("a policy's clusters", () => {
     const clusters = [cluster({ matched: ['baseline'] })];
     assert.equal(countClusters(policy('gold', 59_000), clusters, now), undefined);
     assert.deepEqual(countClusters(policy('gold', 60_000), clusters, now), { matched: 0, violating: 0, waiting: 0 });
+  });
+
+  test('keep their last result while the function is down, which says nothing about a newer policy', () => {
+    const clusters = [cluster({ matched: ['gold'], violations: { gold: 'x' } }, 'Unknown', 'FatalError')];
+    assert.deepEqual(countClusters(policy('gold'), clusters, now), { matched: 1, violating: 1, waiting: 0 });
+    assert.equal(countClusters(policy('silver'), clusters, now), undefined);
   });
 
   test('are counted even if Crossplane never reconciles one of them', () => {

@@ -8,9 +8,17 @@ export type PolicyCounts = Required<Pick<EtcdPolicyStatus, 'matched' | 'violatin
 /** Time allowed for Crossplane to evaluate the existing clusters against a new policy. */
 export const EVALUATION_GRACE_MS = 60_000;
 
-/** Whether the functions could read the policies when they last ran for this cluster. */
-const isEvaluated = ({ status }: Pick<EtcdCluster, 'status'>): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'PolicyCompliant' && value !== 'Unknown') === true;
+/**
+ * Whether the functions could read the policies when they last ran for this cluster. If Crossplane fails to call them,
+ * it resets the condition but keeps their last result. Skipping such clusters would change the counts, and so give an
+ * overloaded Crossplane the whole fleet to reconcile again.
+ */
+const isEvaluated = ({ status }: Pick<EtcdCluster, 'status'>, policy: string): boolean =>
+  status?.conditions?.some(
+    ({ type, status: value, reason }) =>
+      type === 'PolicyCompliant' &&
+      (value !== 'Unknown' || (reason === 'FatalError' && status.policy?.matched?.includes(policy))),
+  ) === true;
 
 /**
  * Returns undefined while the counts are not known yet, because zeros would suggest that a new policy is safe to
@@ -24,7 +32,7 @@ export const countClusters = (
 ): PolicyCounts | undefined => {
   const { name = '', creationTimestamp } = metadata;
   if (creationTimestamp !== undefined && now - Date.parse(creationTimestamp) < EVALUATION_GRACE_MS) return undefined;
-  const evaluated = clusters.filter(isEvaluated);
+  const evaluated = clusters.filter((cluster) => isEvaluated(cluster, name));
   if (evaluated.length === 0 && clusters.length > 0) return undefined;
   const count = (matches: (policy: NonNullable<EtcdCluster['status']>['policy']) => boolean): number =>
     evaluated.filter(({ status }) => matches(status?.policy)).length;
