@@ -19,6 +19,7 @@ import { FLEET_PORTS, kubeconfigPath } from './layout.ts';
 
 const CROSSPLANE_NAMESPACE = 'crossplane-system';
 const APPLY = ['apply', '--server-side', '--force-conflicts', '--validate=false', '-f'];
+const PAUSED = { 'crossplane.io/paused': 'true' };
 const VALID_HOURS = 30 * 24;
 
 export type Installation = { readonly server: URL; readonly manifests: readonly Manifest[] };
@@ -46,7 +47,7 @@ const FUNCTION_REVISION = {
   metadata: {
     name: functionName,
     labels: { 'pkg.crossplane.io/package': functionName },
-    annotations: { 'crossplane.io/paused': 'true' },
+    annotations: PAUSED,
   },
   spec: { desiredState: 'Active', image: `${functionPackage}:${release}`, revision: 1 },
   status: { endpoint: `127.0.0.1:${FLEET_PORTS.function.grpc}`, capabilities: ['composition'] },
@@ -107,7 +108,10 @@ const writeCredentials = async (directory: string): Promise<URL> => {
 export const install = async (directory: string): Promise<Installation> => {
   if (!existsSync(join(directory, 'crossplane-tls'))) await installCrossplane(directory);
   const manifests = parseManifests(await kubectl(directory, ['kustomize', 'deploy']));
-  const items = manifests.filter(({ kind }) => kind !== 'Function');
+  // Its package cannot be pulled here, but without a Function, Crossplane would close its connection every ten minutes.
+  const items = manifests.map((item) =>
+    item.kind === 'Function' ? { ...item, metadata: { ...item.metadata, annotations: PAUSED } } : item,
+  );
   await kubectl(directory, [...APPLY, '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await kubectl(directory, ['wait', '--for=condition=Established', `crd/etcdpolicies.${GROUP}`]);
   await kubectl(directory, [...APPLY, 'deploy/policy/baseline.yaml']);
