@@ -30,3 +30,8 @@ test('settled clusters are checked every 10 to 120 seconds', () => {
     [10_000, 30_000, 120_000],
   );
 });
+
+test('the first polls of a large fleet are spread over the interval', () => {
+  const delay = (size: number, waitedMs: number) => fleet(size, waitedMs).backOff('shop/c0', 'stuck', 120_000);
+  assert.deepEqual([delay(1_000, 0), delay(1_000, 60_000), delay(3, 0)], [70_000, 120_000, 120_000]);
+});

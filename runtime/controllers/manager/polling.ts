@@ -6,6 +6,8 @@ const MIN_RESYNC_MS = 10_000;
 const MAX_POLL_MS = 120_000;
 /** What no watch reports is noticed late by at most this share of the time that the cluster has already waited. */
 const LATENESS = 0.1;
+/** Polls at longer intervals than this are spread out. */
+const SPREAD_MS = 20_000;
 
 export type Polling = {
   /** The interval for a cluster in steady state. */
@@ -25,6 +27,9 @@ export const createPolling = (elapsed: () => number, random: () => number = Math
       const [before, now] = [clusters.get(cluster), elapsed()];
       const since = before?.state === state ? before.since : now;
       clusters.set(cluster, { state, since });
+      // After a restart, all clusters would otherwise keep becoming due at the same time.
+      if (wantedMs > SPREAD_MS && wantedMs < 2 * affordableMs() && now - since < MAX_POLL_MS / 2)
+        return SPREAD_MS + random() * (wantedMs - SPREAD_MS);
       return Math.max(wantedMs, jitter(Math.min(affordableMs(), (now - since) * LATENESS)));
     },
     forget: (cluster) => void clusters.delete(cluster),
