@@ -163,6 +163,9 @@ export type EtcdKeySize = {
 export type EtcdMemberClient = {
   readonly url: string;
 
+  /** Whether a connection is open and younger than this. */
+  hasConnectedWithin?(ms: number): boolean;
+
   /**
    * Served locally, even without quorum. After starting, however, a member serves no requests until it has seen a
    * leader. Until then every method of this client fails with `Timeout`, and only the metrics port responds. Default

@@ -125,6 +125,15 @@ describe('a connection to a member', () => {
     await stub.allDisconnected();
   });
 
+  test('is recent only while it is open', async () => {
+    await using stub = await Stub.listen();
+    const client = createMemberClient({ url: stub.url });
+    await client.alarms();
+    assert.deepEqual([client.hasConnectedWithin?.(60_000), client.hasConnectedWithin?.(0)], [true, false]);
+    client.close();
+    assert.equal(client.hasConnectedWithin?.(60_000), false);
+  });
+
   test('is closed when idle and reopened by the next call', async () => {
     await using stub = await Stub.listen();
     const client = connect(stub, 20);

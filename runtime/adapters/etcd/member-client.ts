@@ -121,6 +121,7 @@ export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
 
   return {
     url,
+    hasConnectedWithin: (ms) => session.sharedChannel.ageMs < ms,
 
     status: async (call) => {
       const status = await send(read('status', call), ['Maintenance', 'Status'], {}, toStatus);

@@ -29,6 +29,7 @@ export class SharedChannel {
   readonly #endpoint: EtcdEndpoint;
   readonly #policy: IdlePolicy;
   #wire: EtcdChannel | undefined;
+  #openedAt = 0;
   #references = 0;
   #idle: NodeJS.Timeout | undefined;
 
@@ -37,10 +38,15 @@ export class SharedChannel {
     this.#policy = policy;
   }
 
+  get ageMs(): number {
+    return this.#wire === undefined ? Number.POSITIVE_INFINITY : performance.now() - this.#openedAt;
+  }
+
   /** The caller must release the connection exactly once. */
   acquire(): EtcdChannel {
     clearTimeout(this.#idle);
     this.#references += 1;
+    if (this.#wire === undefined) this.#openedAt = performance.now();
     this.#wire ??= new EtcdChannel(this.#endpoint);
     this.#policy.open.add(this);
     return this.#wire;

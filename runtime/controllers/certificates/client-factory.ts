@@ -51,6 +51,7 @@ const digest = ({ tls }: Access): string =>
  * more than two only if a CA was rotated several times with the same subject.
  */
 const MAX_CA_BUNDLES = 5;
+const NEW_CONNECTION_MS = 2_000;
 
 export type EtcdClientFactoryOptions = {
   readonly secrets: NamedSecrets;
@@ -111,7 +112,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       .map((voter) => ({ url: url('https', voter.ip), tls: tlsConfigFor(connection, tls, voter) }));
   };
 
-  return {
+  const factory: EtcdClientFactory = {
     prepare: async (cluster, quorum) => {
       const key = clusterKey(cluster);
       const names = quorum === undefined ? [] : secretNames(cluster, quorum);
@@ -168,6 +169,8 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       if (connection === undefined || tls === undefined || !servesTls(pod)) return undefined;
       const inUse = connection.certificates.find(({ role }) => role === 'server')?.inUse;
       return connection.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
+        // In a large fleet, most polls open a new connection anyway.
+        if (check.error === undefined && factory.client(cluster, pod).hasConnectedWithin?.(NEW_CONNECTION_MS)) return;
         // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
         // succeeded.
         const client = etcd.dial({ url: url('https', pod.ip), tls: tlsConfigFor(connection, tls, pod) });
@@ -233,4 +236,5 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
         }),
       ),
   };
+  return factory;
 };
