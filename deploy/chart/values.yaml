@@ -25,7 +25,8 @@ runtime:
   pod: {}
   # Extra arguments, such as --workers=32.
   args: []
-  # Extra environment variables, such as OTEL_TRACES_SAMPLER.
+  # Extra environment variables, such as OTEL_TRACES_SAMPLER. They replace the chart's own of the same name, so add
+  # --max-semi-space-size=8 to any NODE_OPTIONS.
   env: []
 
 # The composition function, which Crossplane runs to compose the members of each EtcdCluster.

@@ -45,6 +45,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            # Under a small memory limit V8 picks 1 MiB, and a busy controller spends a quarter of its time collecting.
+            - {name: NODE_OPTIONS, value: --max-semi-space-size=8}
+            # These make glibc return freed memory, such as that of large list responses.
+            - {name: MALLOC_ARENA_MAX, value: "1"}
+            - {name: MALLOC_MMAP_THRESHOLD_, value: "32768"}
           ports:
             - name: metrics
               containerPort: 8080

@@ -186,10 +186,14 @@ describe('a value', async () => {
       },
     ],
     [
+      ['runtime.env[0].name=MALLOC_MMAP_THRESHOLD_', 'runtime.env[0].value=0x20000'],
+      { [`${runtime}.containers.0.env.3.value`]: '0x20000' },
+    ],
+    [
       ['runtime.args={--workers=4}', 'nodeIdentity=true', 'tracing.endpoint=http://otel:4318'],
       {
         [`${runtime}.containers.0.args`]: ['--workers=4', '--node-identity'],
-        [`${runtime}.containers.0.env.1`]: { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: 'http://otel:4318' },
+        [`${runtime}.containers.0.env.4`]: { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: 'http://otel:4318' },
       },
     ],
     [

@@ -55,7 +55,11 @@
 {{- with $proxy.noProxy | default $direct }}{{ $args = append $args (printf "--store-no-proxy=%s" (join "," .)) }}{{ end }}
 {{- with $proxy.secretName }}{{ $args = append $args (printf "--store-proxy-secret=%s" .) }}{{ end }}
 {{- with $args }}{{ $_ := set $container "args" . }}{{ end }}
-{{- $env := concat $container.env $values.runtime.env }}
+{{- $overridden := dict }}
+{{- range $values.runtime.env }}{{ $_ := set $overridden .name true }}{{ end }}
+{{- $env := list }}
+{{- range $container.env }}{{ if not (hasKey $overridden .name) }}{{ $env = append $env . }}{{ end }}{{ end }}
+{{- $env = concat $env $values.runtime.env }}
 {{- with $values.tracing.endpoint }}{{ $env = append $env (dict "name" "OTEL_EXPORTER_OTLP_ENDPOINT" "value" .) }}{{ end }}
 {{- $_ := set $container "env" $env }}
 {{- with $values.runtime.image }}{{ $_ := set $container "image" . }}{{ end }}
