@@ -33,3 +33,8 @@ test('sharing never changes the JSON of either object', () => {
     }
   }
 });
+
+test('deeply nested values are left unshared', () => {
+  const text = '['.repeat(10_000) + ']'.repeat(10_000);
+  assert.equal(shareEqual(JSON.parse(text), JSON.parse(text)), false);
+});

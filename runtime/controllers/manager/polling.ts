@@ -27,9 +27,10 @@ export const createPolling = (elapsed: () => number, random: () => number = Math
       const [before, now] = [clusters.get(cluster), elapsed()];
       const since = before?.state === state ? before.since : now;
       clusters.set(cluster, { state, since });
+      // A delay far above the polling interval is a rule's own timer.
+      const isLongPoll = wantedMs > SPREAD_MS && wantedMs < 2 * affordableMs();
       // After a restart, all clusters would otherwise keep becoming due at the same time.
-      if (wantedMs > SPREAD_MS && wantedMs < 2 * affordableMs() && now - since < MAX_POLL_MS / 2)
-        return SPREAD_MS + random() * (wantedMs - SPREAD_MS);
+      if (isLongPoll && now - since < MAX_POLL_MS / 2) return SPREAD_MS + random() * (wantedMs - SPREAD_MS);
       return Math.max(wantedMs, jitter(Math.min(affordableMs(), (now - since) * LATENESS)));
     },
     forget: (cluster) => void clusters.delete(cluster),
