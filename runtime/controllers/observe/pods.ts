@@ -88,11 +88,8 @@ export const observedPod = async (
   const node = pod.spec?.nodeName;
   const host = node === undefined ? undefined : await observeNodeByName(ctx, node, signal);
   const deleting = isDeleting(ctx, pod);
-  const slot = ctx.caches.members.get(cluster.namespace, metadata.labels?.[LABELS.member] ?? '');
-  // etcd stops when its member is removed, and waiting for its response would delay the next removal.
-  const hasLeft = deleting && slot?.status?.phase === 'Removed';
   const member =
-    hasLeft || container.state !== 'running' || container.id === undefined || ip === undefined
+    container.state !== 'running' || container.id === undefined || ip === undefined
       ? { etcd: unknown('etcd is not running') }
       : await probeMember(
           ctx,
