@@ -80,12 +80,19 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
       throw error;
     });
 
+  /** Without the volume every path is missing, which says nothing about what it holds. */
+  const assertMounted = async (action: string): Promise<void> => {
+    if ((await statIfExists(root)) === undefined)
+      throw new StoreError('BucketMissing', action, `${root} is not mounted`);
+  };
+
   /**
    * Returns undefined for a directory, which would not be an object in a bucket either. Opening one succeeds; only
    * reading fails.
    */
   const statFile = async (path: string): Promise<Stats | undefined> => {
     const info = await statIfExists(path);
+    if (info === undefined) await assertMounted(`look up ${relative(root, path)}`);
     return info?.isDirectory() === true ? undefined : info;
   };
 
@@ -103,21 +110,33 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
   /** Returns the path for a new file, whose directory then exists. */
   const preparePath = async (key: string): Promise<string> => {
     const path = resolvePath(key);
-    if ((await statIfExists(root)) === undefined)
-      throw new StoreError('BucketMissing', `store ${key}`, `${root} is not mounted`);
+    await assertMounted(`store ${key}`);
     await createDirectory(dirname(path));
     return path;
   };
 
-  /** The sorted paths of everything below a directory, which need not exist. */
-  const listDirectory = async (directory: string): Promise<readonly string[]> => {
-    try {
-      return (await readdir(resolvePath(directory), { recursive: true })).sort();
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw toStoreError(error, `list ${directory}`);
+  /**
+   * The paths of the files below a directory, which need not exist. With `recursive`, Node.js would report a
+   * subdirectory that is deleted meanwhile with the same error as a missing directory.
+   */
+  const walk = async (directory: string): Promise<readonly string[]> => {
+    const path = resolvePath(directory);
+    const entries = await readdir(path, { withFileTypes: true }).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+      await assertMounted(`list ${directory}`);
+      return [];
+    });
+    const files: string[] = [];
+    for (const entry of entries) {
+      const target = entry.isSymbolicLink() ? await statIfExists(join(path, entry.name)) : entry;
+      if (target?.isDirectory() !== true) files.push(entry.name);
+      else for (const below of await walk(join(directory, entry.name))) files.push(join(entry.name, below));
     }
+    return files;
   };
+
+  const listDirectory = (directory: string): Promise<readonly string[]> =>
+    withStoreErrors(`list ${directory}`, async () => (await walk(directory)).toSorted());
 
   /** A rename is durable only once its directory has been synced. */
   const syncDirectory = async (path: string): Promise<void> => {

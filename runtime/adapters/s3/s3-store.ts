@@ -1,15 +1,10 @@
 /** Stores snapshots in an S3 bucket, allowing for the differences between S3 implementations. */
 
-import {
-  DeleteObjectCommand,
-  HeadObjectCommand,
-  ListObjectsV2Command,
-  S3Client,
-  type S3ClientConfig,
-} from '@aws-sdk/client-s3';
+import { DeleteObjectCommand, HeadObjectCommand, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest } from './bucket.ts';
+import { listObjects } from './list-objects.ts';
 import { type Environment, readProxyEnv } from './proxy.ts';
 import { readObject } from './read-object.ts';
 import { ATTEMPTS, retryStrategy } from './retries.ts';
@@ -145,30 +140,7 @@ export const createS3Store = (
     removeUnfinished: (directory, before, call) =>
       abortIncompleteUploads(bucket, directory, call, ({ Initiated }) => (Initiated?.getTime() ?? before) < before),
     read: (key, call) => readObject(bucket, key, call),
-    async *list(prefix, call) {
-      let token: string | undefined;
-      do {
-        const page = await runRequest(
-          bucket,
-          `list ${prefix}`,
-          (http) =>
-            client.send(
-              new ListObjectsV2Command({
-                Bucket,
-                Prefix: prefix,
-                ...omitUndefined({ ContinuationToken: token }),
-              }),
-              http,
-            ),
-          call,
-        );
-        for (const { Key, Size, LastModified } of page.Contents ?? []) {
-          if (Key === undefined) continue;
-          yield { key: Key, sizeBytes: BigInt(Size ?? 0), modified: LastModified?.getTime() ?? 0 };
-        }
-        token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
-      } while (token !== undefined);
-    },
+    list: (prefix, call) => listObjects(bucket, prefix, call),
     remove: async (key, call) => {
       const deleted = await runRequest(
         bucket,

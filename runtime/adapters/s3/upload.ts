@@ -30,6 +30,25 @@ export const partBytes = (expected: bigint | undefined): number => {
   return needed <= MIN_PART ? MIN_PART : Math.ceil(needed / MIB) * MIB;
 };
 
+/** Ends at a page that does not advance. Nothing is concluded from this listing, and the next cleanup gets the rest. */
+async function* listUploads(
+  { name, client }: Bucket,
+  Prefix: string,
+  call: StoreCall | undefined,
+): AsyncGenerator<MultipartUpload, void, undefined> {
+  const seen = new Set<string>();
+  for (let last: MultipartUpload | undefined; ; ) {
+    const input = { Bucket: name, Prefix, KeyMarker: last?.Key, UploadIdMarker: last?.UploadId };
+    const { Uploads = [], IsTruncated } = await client.send(new ListMultipartUploadsCommand(input), httpOptions(call));
+    last = Uploads.at(-1);
+    const position = `${last?.Key} ${last?.UploadId}`;
+    if (last === undefined || seen.has(position)) return;
+    seen.add(position);
+    yield* Uploads;
+    if (IsTruncated !== true) return;
+  }
+}
+
 /**
  * Aborts the incomplete multipart uploads that a killed attempt left for this key, which use space but are invisible in
  * object listings. An attempt that is still running then fails, so a snapshot never has two uploads. Without permission
@@ -45,8 +64,9 @@ export const abortIncompleteUploads = async (
   const { name, client } = bucket;
   const http = httpOptions(call);
   try {
-    const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket: name, Prefix: key }), http);
-    for (const { Key, UploadId } of Uploads.filter(isSelected)) {
+    // List them all first, because a store may reject the marker of an upload that no longer exists.
+    const uploads = await Array.fromAsync(listUploads(bucket, key, call));
+    for (const { Key, UploadId } of uploads.filter(isSelected)) {
       await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
     }
   } catch (error) {
