@@ -10,7 +10,7 @@ export type WatchedRevision = {
   readonly leases: readonly bigint[];
 };
 
-/** The limit on a watch response, and therefore on a revision. It fits the deletion of about half a million keys. */
+/** The limit on a watch response, and on a revision that spans several. It fits the deletion of about half a million keys. */
 export const MAX_WATCH_RESPONSE_BYTES = 32 * 1024 * 1024;
 
 export type EtcdWatchClient = EtcdMemberClient & {
@@ -22,7 +22,8 @@ export type EtcdWatchClient = EtcdMemberClient & {
   leaseTtl(id: bigint, call?: EtcdCall): Promise<number | undefined>;
   /**
    * Watches all keys on a connection of its own, which outlives the client. Resolves if the next revision cannot be
-   * delivered by any member. Rejects if the watch fails, `onRevision` throws or the signal is aborted.
+   * delivered by any member. Rejects if the watch fails, `onRevision` throws or the signal is aborted. Each revision
+   * arrives once and whole, even from a backlog that exceeds the limit on a response.
    */
   watchAll(
     start: { readonly clusterId: ClusterId; readonly revision: number },
