@@ -44,9 +44,13 @@ const setup = (options: HashCheckOptions, size = 3) => {
     metrics: { compactRevision: 5n, compaction: 'finished' } as Partial<EtcdMetrics>,
     hash: (_ordinal: number): Partial<EtcdHashKv> | Promise<never> => ({}),
     status: (_ordinal: number, _now: number): Partial<EtcdMemberStatus> => ({}),
+    /** What a linearizable read finds. Defaults to the revision in the status. */
+    revision: (ordinal: number): bigint => lab.status(ordinal, now).revision ?? 9n,
   };
   let check = start();
   const client = (_: unknown, { name }: { name: string }) => ({
+    get: async () => undefined,
+    status: async () => ({ revision: lab.revision(Number(name.split('-')[1])) }),
     countKeys: async () => lab.keys,
     hashKv: async (revision: bigint) => {
       const ordinal = Number(name.split('-')[1]);
@@ -225,6 +229,41 @@ describe('compaction hashes', () => {
     lab.metrics = { ...lab.metrics, compactRevision: 8n };
     await lab.run();
     assert.deepEqual(lab.verdict?.differing, ['demo-1-bbbbb']);
+  });
+});
+
+describe('a member with a lower revision', () => {
+  const behind = (ordinal: number) => ({ revision: ordinal === 2 ? 6n : 9n });
+
+  for (const [name, options, given] of [
+    ['before a scan would agree', SCANS, {}],
+    ['without any compaction', COMPACTIONS, { metrics: { compactRevision: 0n } }],
+    ['in a large database', {}, { status: (i: number) => ({ ...large, ...behind(i) }) }],
+  ] as const)
+    test(`is found to lack writes ${name}`, async () => {
+      const lab = setup(options);
+      Object.assign(lab, { status: behind }, given);
+      await lab.run();
+      assert.deepEqual(lab.results.slice(0, 2), ['suspected', 'differs']);
+      assert.deepEqual([lab.verdict?.differing, lab.asked, lab.lastAgreed().size], [['demo-2-ccccc'], [], 0]);
+    });
+
+  test('passes if it only lags', async () => {
+    const lab = Object.assign(setup(SCANS), { status: behind, revision: () => 9n });
+    await lab.run();
+    assert.deepEqual(lab.results, ['agreed']);
+  });
+
+  test('does not pass if its revision cannot be read', async () => {
+    const lab = Object.assign(setup(SCANS), { status: behind, revision: () => assert.fail('timeout') });
+    await lab.run();
+    assert.deepEqual(lab.results, ['failed', 'failed', 'failed']);
+  });
+
+  test('is not blamed for two stale reads with a good one in between', async () => {
+    const lab = Object.assign(setup(COMPACTIONS), { metrics: { compactRevision: 0n } });
+    for (const status of [behind, () => ({}), behind]) await Object.assign(lab, { status }).run(COMPACTIONS.checkMs);
+    assert.deepEqual([lab.results, lab.verdict], [['suspected', 'suspected'], undefined]);
   });
 });
 

@@ -13,12 +13,20 @@ import {
   evaluateHashes,
   recordedDifference,
 } from '../../core/repair/hash-verdicts.ts';
+import { evaluateRevisions } from '../../core/repair/revision-verdicts.ts';
 import { type EtcdMemberStatus, MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { clusterKey, type HashCheck, type HashCheckContext } from '../context.ts';
 import { containerRunKey } from './data-hashes.ts';
 import { isLeader, metricsURL } from './etcd-status.ts';
 import { createHashPermits } from './hash-permits.ts';
-import { fetchCompactionHashes, type HashMethod, type HashResult, type HashSource, scanHashes } from './hash-rounds.ts';
+import {
+  fetchCompactionHashes,
+  type HashMethod,
+  type HashResult,
+  type HashSource,
+  readRevisions,
+  scanHashes,
+} from './hash-rounds.ts';
 
 export type HashCheckOptions = {
   /** How often to look for a new compaction and compare its hashes. Zero disables this. */
@@ -58,6 +66,8 @@ type Progress = {
   running?: { readonly method: HashMethod; readonly controller: AbortController } | undefined;
   /** The last round, if it found a difference. */
   suspicion?: HashVerdict | undefined;
+  /** The last round, if the revisions alone showed that difference. */
+  missingWrites?: HashVerdict | undefined;
   /** The last compaction that needs no further round. */
   compacted?: bigint;
   /** A compaction whose hashes could not be requested yet. */
@@ -163,6 +173,19 @@ const conclude = (scope: Scope, verdict: HashVerdict | undefined): HashResult =>
   return noMajority ? 'no_majority' : 'differs';
 };
 
+/** Returns undefined unless a member lacks writes, which the hashes need not show. */
+const compareRevisions = async (scope: Scope, signal: AbortSignal): Promise<HashResult | undefined> => {
+  const { s, progress } = scope;
+  const isLevel = new Set(statuses(s).map(({ revision }) => revision)).size === 1;
+  const sources = isLevel ? [] : listSources(scope, signal);
+  const verdict = evaluateRevisions(await readRevisions(sources, signal), await readRevisions(sources, signal));
+  signal.throwIfAborted();
+  // A large database may have no hashes to refute a stale read, and another one days later must not confirm it.
+  if (verdict === undefined && progress.suspicion === progress.missingWrites) progress.suspicion = undefined;
+  progress.missingWrites = verdict;
+  return verdict && conclude(scope, verdict);
+};
+
 const compareCompaction = async (
   scope: Scope,
   { revision }: Scheduled,
@@ -193,7 +216,7 @@ const compareScans = async (scope: Scope, { revision }: Scheduled, signal: Abort
   return conclude(scope, typeof round === 'string' ? undefined : evaluateHashes(s, round));
 };
 
-/** Runs the scheduled round, or else looks for a compaction to schedule one for. */
+/** Compares the revisions, and then runs the scheduled round or else looks for a compaction to schedule one for. */
 const runRound = async (scope: Scope): Promise<void> => {
   const { ctx, tracked, progress, options, elapsed } = scope;
   const startedAt = elapsed();
@@ -203,8 +226,10 @@ const runRound = async (scope: Scope): Promise<void> => {
   progress.running = { method, controller: new AbortController() };
   const { signal } = progress.running.controller;
   const compare = method === 'scan' ? compareScans : compareCompaction;
-  const work = next === undefined ? findCompaction(scope, signal) : compare(scope, next, signal);
-  const result = await work.catch((error: unknown): HashResult => {
+  const work = async (): Promise<HashResult | undefined> =>
+    (await compareRevisions(scope, signal)) ??
+    (next === undefined ? findCompaction(scope, signal) : compare(scope, next, signal));
+  const result = await work().catch((error: unknown): HashResult => {
     ctx.log.debug({ cluster: tracked.key, method, message: String(error) }, 'data hashes not compared');
     return signal.aborted ? 'incomparable' : 'failed';
   });

@@ -1,5 +1,7 @@
 /** Fetches one hash from each member, one member at a time. See docs/design/repair.md#silent-corruption. */
+import type { Revisions } from '../../core/repair/revision-verdicts.ts';
 import type { EtcdHashKv, EtcdMemberClient, EtcdMetrics } from '../../ports/etcd.ts';
+import { readLinearizableRevision } from '../../ports/linearizable-revision.ts';
 
 export const HASH_METHODS = ['compaction', 'scan'] as const;
 export const HASH_RESULTS = [
@@ -16,7 +18,7 @@ export type HashResult = (typeof HASH_RESULTS)[number];
 
 export type HashSource = {
   readonly name: string;
-  readonly client: Pick<EtcdMemberClient, 'hashKv' | 'countKeys'>;
+  readonly client: Pick<EtcdMemberClient, 'hashKv' | 'countKeys' | 'get' | 'status'>;
   readonly metrics: () => Promise<EtcdMetrics>;
 };
 
@@ -25,6 +27,14 @@ export type Round = ReadonlyMap<string, EtcdHashKv> | 'later' | 'unavailable';
 
 const SCAN_DEADLINE_MS = 60_000;
 const STORED_HASH_DEADLINE_MS = 5_000;
+
+/** Asks all members at once, because it costs them little and each write in between hides one that is missing. */
+export const readRevisions = async (sources: readonly HashSource[], signal: AbortSignal): Promise<Revisions> =>
+  new Map(
+    await Promise.all(
+      sources.map(async ({ name, client }) => [name, await readLinearizableRevision(client, { signal })] as const),
+    ),
+  );
 
 /**
  * Fetches the hashes that the members computed while compacting at `revision`. A member that is asked for its latest
