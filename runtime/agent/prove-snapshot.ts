@@ -94,14 +94,14 @@ type ArchiveResult = { readonly archive?: ArchiveProofReport };
 
 const testArchive = async (
   { source, archive: request }: ProofRequest,
-  { clusterID, etcdVersion: version }: SnapshotManifest,
+  { clusterID, etcdVersion: version, confirmedBy }: SnapshotManifest,
   store: SnapshotStore,
   work: string,
 ): Promise<ArchiveResult> => {
   if (request === undefined) return {};
   const location = storeOf(source).withKey(request.directory);
   const archive = new ArchiveStore(store, location, clusterID, await loadKeysFor(source));
-  return { archive: await proveArchive(archive, { ...request, work, version }) };
+  return { archive: await proveArchive(archive, { ...request, work, version, confirmedBy }) };
 };
 
 /** Writes `snapshot.db`, the manifest, the result for the archive and a token signing key to `work`. */

@@ -3,9 +3,7 @@
  */
 
 import { omitUndefined } from '../../api/omit-undefined.ts';
-import { known, unknownFromError } from '../core/cluster/fact.ts';
 import type { SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
-import { type Candidate, chooseSource } from '../core/snapshots/source.ts';
 import {
   artifactKey,
   fileNameOf,
@@ -15,17 +13,12 @@ import {
   parseManifest,
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
-import {
-  type EtcdClients,
-  type EtcdEndpoint,
-  EtcdError,
-  type EtcdMemberStatus,
-  MAX_HASHED_BYTES,
-} from '../ports/etcd.ts';
+import type { EtcdClients, EtcdEndpoint, EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
 import { type SnapshotStore, type StoreCall, StoreError } from '../ports/snapshot-store.ts';
 import { withDigest } from './digest-stream.ts';
 import { encryptStream } from './encryption.ts';
 import { blobs } from './save-snapshot.ts';
+import { ignoreEtcdError, selectSource } from './select-source.ts';
 import type { SnapshotKey } from './snapshot-keys.ts';
 import { verifyDatabaseStream } from './verified-database.ts';
 
@@ -42,15 +35,9 @@ export type SnapshotResult = {
   readonly manifest: SnapshotManifest;
 };
 
-/** No member can currently provide a snapshot. */
-export class NoSource extends Error {
-  override readonly name = 'NoSource';
-}
-
 export type Progress = { readonly bytes: bigint; readonly expected: bigint };
 
-const STATUS_DEADLINE_MS = 3_000;
-/** Deadline for the hash and the key count, which scan all keys. A snapshot is valid without them. */
+/** Deadline for the key count, which scans all keys. A snapshot is valid without it. */
 const SCAN_DEADLINE_MS = 60_000;
 const IDLE_TIMEOUT_MS = 60_000;
 
@@ -91,37 +78,19 @@ export const storeSnapshot = async (
   const { store, etcd, endpoint, signal, key: encryptionKey } = tools;
   const { snapshot, cluster } = order;
   const call = signal === undefined ? {} : { signal };
-  const candidates = await Promise.all(
-    order.members.map(
-      async ({ member, url }): Promise<Candidate> => ({
-        member,
-        status: await etcd
-          .at(endpoint(url))
-          .status({ ...call, deadlineMs: STATUS_DEADLINE_MS })
-          .then(known, unknownFromError),
-      }),
-    ),
-  );
-  const source = chooseSource(candidates, cluster.clusterID);
-  if ('none' in source) throw new NoSource(source.none);
-  const url = order.members.find(({ member }) => member === source.member)?.url ?? '';
-  const client = etcd.at(endpoint(url));
-  const { status } = source;
+  const clientOf = (name: string): EtcdMemberClient =>
+    etcd.at(endpoint(order.members.find(({ member }) => member === name)?.url ?? ''));
+  const names = order.members.map(({ member }) => member);
+  const source = await selectSource({ names, clientOf, call }, cluster.clusterID);
+  const client = clientOf(source.member);
+  const { status, hash, confirmedBy } = source;
   const key = chooseKey(status);
 
-  const ignoreEtcdError = (error: unknown): undefined => {
-    if (error instanceof EtcdError && error.reason !== 'Cancelled') return undefined;
-    throw error;
-  };
-  // Both calls scan the whole database, so run them concurrently with the upload. They use a revision from before the
-  // snapshot started, which it is guaranteed to contain.
-  const scan = { ...call, deadlineMs: SCAN_DEADLINE_MS };
-  const scanned = Promise.all([
-    status.dbSizeInUse > MAX_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(ignoreEtcdError),
-    client.countKeys(status.revision, scan).catch(ignoreEtcdError),
-  ]);
-  // Prevent an unhandled rejection if the snapshot fails before `scanned` is awaited.
-  scanned.catch(() => undefined);
+  // The count scans the whole database, so run it concurrently with the upload. Like the hash, it uses a revision from
+  // before the snapshot started, which it is guaranteed to contain.
+  const counted = client.countKeys(status.revision, { ...call, deadlineMs: SCAN_DEADLINE_MS }).catch(ignoreEtcdError);
+  // Prevent an unhandled rejection if the snapshot fails before `counted` is awaited.
+  counted.catch(() => undefined);
 
   const database = verifyDatabaseStream(blobs(client.snapshot({ ...call, deadlineMs: IDLE_TIMEOUT_MS })), (bytes) =>
     tools.onProgress?.({ bytes, expected: status.dbSize }),
@@ -142,7 +111,7 @@ export const storeSnapshot = async (
     );
   }
 
-  const [hash, keys] = await scanned;
+  const keys = await counted;
   const manifest: SnapshotManifest = {
     format: 1,
     snapshotUID: snapshot.uid,
@@ -160,6 +129,7 @@ export const storeSnapshot = async (
     sha256,
     ...(encryptionKey === undefined ? {} : { encryption: { keyID: encryptionKey.id } }),
     ...(hash === undefined ? {} : { hashKv: { hash: hash.hash, compactRevision: String(hash.compactRevision) } }),
+    ...omitUndefined({ confirmedBy }),
     ...(keys === undefined ? {} : { keys: String(keys) }),
     takenAt: tools.now().toISOString(),
   };

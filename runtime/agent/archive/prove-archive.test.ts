@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdir, rm, truncate } from 'node:fs/promises';
+import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { manifestKey, manifestText, parseManifest, type SnapshotManifest } from '../../core/store/manifest.ts';
+import { fetchProof } from '../prove-snapshot.ts';
 import { openArchiveFixture, revisionRecord, writeDatabase } from './archive.fixture.ts';
 import { proveArchive } from './prove-archive.ts';
 
@@ -18,7 +21,7 @@ test('a restore test compares the archive with a snapshot, and reports each kind
   await f.addSegment(4, 8);
   const base = await f.addBase(6);
   await f.addSegment(8, 9, { records: [revisionRecord(9, [{ key: 'k9', value: 'other' }])] });
-  assert.deepEqual(await verdict(), ['Different', base.name]);
+  assert.deepEqual(await verdict({ confirmedBy: '2' }), ['Different', base.name]);
   await f.addSegment(8, 9);
   assert.partialDeepStrictEqual(await prove(), { result: 'Equal', revision: '9' });
 
@@ -31,3 +34,35 @@ test('a restore test compares the archive with a snapshot, and reports each kind
   await truncate(base.path, 50);
   assert.deepEqual(await verdict({ testedRevision: '5' }), ['Damaged', base.name]);
 });
+
+for (const [name, snapshotWitness, baseWitness, isRejected] of [
+  ['rejects the base if only the snapshot is confirmed', '2', undefined, true],
+  ['blames neither side if neither is confirmed', undefined, undefined, false],
+  ['blames neither side if only the base is confirmed', undefined, '2', false],
+  ['blames neither side if both are confirmed', '2', '2', false],
+] as const)
+  test(`a restore test that finds a difference ${name}`, async () => {
+    await using f = await openArchiveFixture();
+    const confirm = async (path: string, confirmedBy: string | undefined): Promise<SnapshotManifest> => {
+      const manifest = {
+        ...parseManifest(await readFile(manifestKey(path), 'utf8')),
+        ...omitUndefined({ confirmedBy }),
+      };
+      await writeFile(manifestKey(path), manifestText(manifest));
+      return manifest;
+    };
+    const base = await f.addBase(2);
+    await f.addSegment(2, 3, { records: [revisionRecord(3, [{ key: 'k3', value: 'other' }])] });
+    await confirm(base.path, baseWitness);
+    // Outside the archive, a base is an ordinary snapshot.
+    const snapshot = await f.addBase(3);
+    const { snapshotUID, sha256 } = await confirm(snapshot.path, snapshotWitness);
+    await f.store.putBytes('tested.db', await readFile(snapshot.path));
+    await f.store.putBytes(manifestKey('tested.db'), await readFile(manifestKey(snapshot.path)));
+    for (const path of [snapshot.path, manifestKey(snapshot.path)]) await rm(path);
+
+    const source = { ...f.location, subPath: 'tested.db' };
+    await fetchProof({ source, snapshotUID, sha256, archive: { directory: f.location.subPath } }, f.store, f.work);
+    const { result, damaged } = JSON.parse(await readFile(join(f.work, 'archive.json'), 'utf8')).archive;
+    assert.deepEqual([result, damaged], ['Different', isRejected ? [base.name] : undefined]);
+  });

@@ -1,6 +1,7 @@
 /**
  * The part of a restore test that covers the archive. It reads the log since the previous test, and checks that a
- * restore to the snapshot's revision gives the snapshot's keys. The two copies came from etcd in independent ways.
+ * restore to the snapshot's revision gives the snapshot's keys. Two copies that differ are no majority, so the base
+ * snapshot is rejected only if a second member has confirmed the other side.
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -19,6 +20,7 @@ import {
 } from '../../core/archive/windows.ts';
 import type { ArchiveProofReport, ArchiveProofRequest } from '../../core/store/archive.ts';
 import { BoltReader } from '../bbolt/reader.ts';
+import { readManifest } from '../take-snapshot.ts';
 import { DatabaseDamaged } from '../verified-database.ts';
 import { type ArchiveStore, isUnreadable, ObjectUnusable } from './archive-store.ts';
 import { isTombstone, readRevisions } from './etcd-schema.ts';
@@ -29,6 +31,8 @@ type ProofOptions = Omit<ArchiveProofRequest, 'directory'> & {
   /** The directory with the verified `snapshot.db`. */
   readonly work: string;
   readonly version: string;
+  /** From the snapshot's manifest. */
+  readonly confirmedBy?: string | undefined;
   /** How long to wait for the log to reach the snapshot. Defaults to more than the longest flush interval. */
   readonly waitMs?: number;
 };
@@ -102,13 +106,25 @@ const compareWithSnapshot = async (
     return { result: 'NotCompared', message };
   }
   const { base } = chain;
-  const restored = await withBase(archive, base, options, (database) =>
-    digestRows((visit) => scanChain({ ...chain, archive, database, revision }, visit)),
-  );
+  const { restored, manifest } = await withBase(archive, base, options, async (database) => ({
+    manifest: await readManifest(archive.store, archive.key(base)),
+    restored: await digestRows((visit) => scanChain({ ...chain, archive, database, revision }, visit)),
+  }));
   const subject = `base snapshot ${base.name} and ${revision - base.revision} revisions of the log`;
-  return restored === (await digestRows((visit) => scanDatabase(snapshot, revision, visit)))
-    ? { result: 'Equal', message: `${subject} give the same keys as the snapshot` }
-    : { result: 'Different', message: `${subject} give other keys than the snapshot`, damaged: [base.name] };
+  if (restored === (await digestRows((visit) => scanDatabase(snapshot, revision, visit))))
+    return { result: 'Equal', message: `${subject} give the same keys as the snapshot` };
+  const different = `${subject} give other keys than the snapshot`;
+  if (options.confirmedBy === undefined)
+    return {
+      result: 'Different',
+      message: `${different}. No second member confirmed the snapshot, so either may be wrong`,
+    };
+  return manifest.confirmedBy === undefined
+    ? { result: 'Different', message: `${different}, which a second member confirmed`, damaged: [base.name] }
+    : {
+        result: 'Different',
+        message: `${different}. A second member confirmed both snapshots, so neither is rejected`,
+      };
 };
 
 export const proveArchive = async (archive: ArchiveStore, options: ProofOptions): Promise<ArchiveProofReport> => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import { type Candidate, chooseSource } from './source.ts';
+import { type Candidate, rankSources } from './source.ts';
 
 const status = (memberId: string, change: Partial<EtcdMemberStatus> = {}): EtcdMemberStatus => ({
   clusterId: 'c',
@@ -22,8 +22,8 @@ const status = (memberId: string, change: Partial<EtcdMemberStatus> = {}): EtcdM
   ...change,
 });
 const chosen = (candidates: readonly Candidate[]): string => {
-  const choice = chooseSource(candidates, 'c');
-  return 'none' in choice ? `none: ${choice.none}` : choice.member;
+  const choice = rankSources(candidates, 'c');
+  return 'none' in choice ? `none: ${choice.none}` : choice[0].member;
 };
 
 describe('the member that a snapshot is taken from', () => {

@@ -1,6 +1,7 @@
 /** Chooses the member from which a snapshot is taken. */
-import type { EtcdMemberStatus } from '../../ports/etcd.ts';
+import { type EtcdHashKv, type EtcdMemberStatus, MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import type { Fact } from '../cluster/fact.ts';
+import { membersAhead, type Revisions } from '../repair/revision-verdicts.ts';
 
 export type Candidate = {
   /** Name of the EtcdMember. */
@@ -8,8 +9,10 @@ export type Candidate = {
   readonly status: Fact<EtcdMemberStatus>;
 };
 
-export type Choice =
-  | { readonly member: string; readonly status: EtcdMemberStatus }
+export type Source = { readonly member: string; readonly status: EtcdMemberStatus };
+
+export type Ranking =
+  | readonly [Source, ...Source[]]
   /** Why each member was rejected, on one line. */
   | { readonly none: string };
 
@@ -22,19 +25,19 @@ const rejectionReason = (status: EtcdMemberStatus, clusterID: string): string | 
 };
 
 /**
- * Chooses the follower with the highest applied index, and the leader only as a fallback, because reading the whole
- * database slows a member down. Members that may lack writes or have a CORRUPT alarm are never chosen.
+ * Puts the follower with the highest applied index first and the leader last, because reading the whole database slows
+ * a member down. Members that may lack writes or have a CORRUPT alarm are left out.
  */
-export const chooseSource = (candidates: readonly Candidate[], clusterID: string): Choice => {
-  const eligible: { member: string; status: EtcdMemberStatus }[] = [];
+export const rankSources = (candidates: readonly Candidate[], clusterID: string): Ranking => {
+  const eligible: Source[] = [];
   const rejected: string[] = [];
   for (const { member, status } of candidates) {
     const why = status.known ? rejectionReason(status.value, clusterID) : status.why;
     if (why === undefined && status.known) eligible.push({ member, status: status.value });
     else rejected.push(`${member}: ${why}`);
   }
-  const leads = ({ status }: { status: EtcdMemberStatus }): number => Number(status.leaderId === status.memberId);
-  const [best] = eligible.toSorted(
+  const leads = ({ status }: Source): number => Number(status.leaderId === status.memberId);
+  const sorted = eligible.toSorted(
     (a, b) =>
       leads(a) - leads(b) ||
       (a.status.raftAppliedIndex === b.status.raftAppliedIndex
@@ -45,5 +48,34 @@ export const chooseSource = (candidates: readonly Candidate[], clusterID: string
           ? -1
           : 1),
   );
-  return best ?? { none: rejected.length === 0 ? 'no members found' : rejected.join('; ') };
+  // A member that is reachable at two URLs must not confirm itself.
+  const [best, ...others] = sorted.filter(
+    (one) => one === sorted.find(({ status }) => status.memberId === one.status.memberId),
+  );
+  if (best !== undefined) return [best, ...others];
+  return { none: rejected.length === 0 ? 'no members found' : rejected.join('; ') };
 };
+
+/**
+ * Leaves out the members that lack writes which at least half of all have.
+ * @param later the revisions that were read linearizably after the statuses
+ */
+export const withoutIncomplete = (sources: readonly Source[], later: Revisions): readonly Source[] => {
+  const earlier = new Map(sources.map(({ member, status }) => [member, status.revision]));
+  return sources.filter(({ member }) => 2 * membersAhead(member, earlier, later).length < sources.length);
+};
+
+const isSmall = ({ status }: Source): boolean => status.dbSizeInUse <= MAX_HASHED_BYTES;
+
+/** The members whose hashes are cheap and comparable with the first one's. etcd has changed it in patch releases. */
+export const hashableSources = (first: Source, all: readonly Source[]): readonly Source[] =>
+  isSmall(first) ? all.filter((one) => isSmall(one) && one.status.version === first.status.version) : [];
+
+export type MemberHash = Source & { readonly hash: EtcdHashKv };
+
+const isSameHash = (a: EtcdHashKv, b: EtcdHashKv): boolean =>
+  a.hash === b.hash && a.hashRevision === b.hashRevision && a.compactRevision === b.compactRevision;
+
+/** The first members with the same data. Two are enough, because independent damage does not produce equal hashes. */
+export const findAgreement = (hashes: readonly MemberHash[]): readonly MemberHash[] | undefined =>
+  hashes.map((one) => hashes.filter(({ hash }) => isSameHash(hash, one.hash))).find((group) => group.length > 1);

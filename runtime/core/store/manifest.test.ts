@@ -18,12 +18,13 @@ const manifest: SnapshotManifest = {
   sizeBytes: '20512',
   sha256: 'a'.repeat(64),
   hashKv: { hash: 4294967295, compactRevision: '-1' },
+  confirmedBy: '91bc3c398fb3c146',
   keys: '9007199254740994',
   takenAt: '2026-11-30T12:00:00.000Z',
 };
 
 /** Fields that are absent from older manifests or manual snapshots, or if etcd did not provide a value. */
-const OPTIONAL = ['hashKv', 'schedule', 'keys'];
+const OPTIONAL = ['hashKv', 'confirmedBy', 'schedule', 'keys'];
 
 describe('a manifest', () => {
   test('round-trips, even with revisions above 2^53', () => {
@@ -43,6 +44,7 @@ describe('a manifest', () => {
   test('is rejected if it contains implausible numbers or names', () => {
     for (const odd of [
       { sizeBytes: '9'.repeat(14) },
+      { confirmedBy: true },
       { revision: '9'.repeat(20) },
       { keys: '9'.repeat(1_000) },
       { member: 'x'.repeat(301) },

@@ -33,6 +33,11 @@ export type SnapshotManifest = {
    * if etcd did not provide it or the database is large.
    */
   readonly hashKv?: { readonly hash: number; readonly compactRevision: string };
+  /**
+   * The ID of a second member that reported the same {@link hashKv}. If absent, the data may be right or wrong: no
+   * other member agreed, none was asked, or the manifest is older.
+   */
+  readonly confirmedBy?: string;
   /** Number of keys at {@link revision}, in decimal. Absent from older manifests, or if etcd did not provide it. */
   readonly keys?: string;
   /** RFC 3339. */
@@ -112,6 +117,7 @@ const FIELDS: { readonly [field in keyof Required<SnapshotManifest>]: Check } = 
       'compactRevision' in value &&
       // etcd reports -1 if the database was never compacted.
       (decimal(value.compactRevision) || value.compactRevision === '-1')),
+  confirmedBy: (value) => value === undefined || identity(value),
   keys: (value) => value === undefined || decimal(value),
   takenAt: (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)),
 };
