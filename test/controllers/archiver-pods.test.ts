@@ -169,6 +169,24 @@ test('a new password touches the Pod instead of replacing it', async () => {
   assert.deepEqual(h.base.writes, ['patch pods backup-archiver-0']);
 });
 
+test("a denial by the store touches the Pod for a while, so that the kubelet mounts the store's new credentials", async () => {
+  const s3 = { endpoint: 'https://s3.example.com', bucket: 'b', credentialsSecretRef: { name: 's3' } };
+  const h = await startArchiving({ destination: { s3 } });
+  const { uid } = h.pod().metadata;
+  assert.ok(h.pod().spec?.volumes?.some(({ secret }) => secret?.secretName === 's3'));
+  const touchesWhile = async (reason: string, forMs: number): Promise<number> => {
+    h.agent.problems = [{ task: 'upload', reason, message: reason, forMs }];
+    await h.run(10);
+    h.base.writes.length = 0;
+    await h.run(30);
+    return h.countWrites('patch pods');
+  };
+  assert.equal(await touchesWhile('Unreachable', 1_000), 0);
+  assert.equal(await touchesWhile('AccessDenied', 1_000), 3);
+  assert.equal(await touchesWhile('AccessDenied', HOUR), 0);
+  assert.equal(h.pod().metadata.uid, uid);
+});
+
 test('suspending stops the archiver and keeps the status, and removing spec.continuous removes both', async () => {
   const h = await startArchiving();
   h.apply({ suspend: true });

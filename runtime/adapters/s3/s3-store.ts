@@ -11,6 +11,12 @@ import { ATTEMPTS, retryStrategy } from './retries.ts';
 import { transportConfig, writeInSlices } from './transport.ts';
 import { abortIncompleteUploads, putObject, storeObject } from './upload.ts';
 
+export type S3Credentials = {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string | undefined;
+};
+
 export type S3Destination = {
   readonly endpoint: string;
   readonly bucket: string;
@@ -21,9 +27,9 @@ export type S3Destination = {
   /** The variables that may name a proxy, such as `HTTPS_PROXY`. */
   readonly env?: Environment | undefined;
   /** Defaults to the SDK's credential chain (workload identity, environment). */
-  readonly credentials?:
-    | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string | undefined }
-    | undefined;
+  readonly credentials?: S3Credentials | undefined;
+  /** Replaces `credentials` if they may change. It is called for every request. */
+  readonly readCredentials?: (() => Promise<S3Credentials>) | undefined;
   /** Defaults to `WhenRequired`, because the SDK otherwise adds checksums that many S3-compatible servers reject. */
   readonly checksums?: 'WhenRequired' | 'WhenSupported' | undefined;
   readonly encryption?: { readonly mode: 'AES256' | 'aws:kms'; readonly kmsKeyID?: string | undefined } | undefined;
@@ -37,6 +43,13 @@ const COMPLETE_IDLE_TIMEOUT_MS = 600_000;
 /** Reasons for which a HEAD request can fail without details, because its response has no body. */
 const REASONS_WITHOUT_DETAILS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
 
+const credentialsConfig = ({ credentials, readCredentials }: S3Destination): Pick<S3ClientConfig, 'credentials'> => {
+  const toIdentity = ({ sessionToken, ...key }: S3Credentials) => ({ ...key, ...omitUndefined({ sessionToken }) });
+  if (readCredentials === undefined) return credentials === undefined ? {} : { credentials: toIdentity(credentials) };
+  // The SDK caches credentials until they expire, even after the store has denied them.
+  return { credentials: async () => ({ ...toIdentity(await readCredentials()), expiration: new Date(0) }) };
+};
+
 const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): Bucket => {
   const checksums = to.checksums === 'WhenSupported' ? 'WHEN_SUPPORTED' : 'WHEN_REQUIRED';
   const config: S3ClientConfig = {
@@ -45,15 +58,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
     forcePathStyle: to.forcePathStyle ?? true,
     requestChecksumCalculation: checksums,
     responseChecksumValidation: checksums,
-    ...(to.credentials === undefined
-      ? {}
-      : {
-          credentials: {
-            accessKeyId: to.credentials.accessKeyId,
-            secretAccessKey: to.credentials.secretAccessKey,
-            ...omitUndefined({ sessionToken: to.credentials.sessionToken }),
-          },
-        }),
+    ...credentialsConfig(to),
   };
   const route = { hasCustomCA: to.hasCustomCA === true, proxyEnv: readProxyEnv(to.env ?? {}, to.endpoint) };
   const createClient = (idleMs: number): S3Client =>

@@ -10,9 +10,6 @@ import { loadKeysFor } from '../snapshot-keys.ts';
 import { startArchiver } from './archiver.ts';
 import type { Log } from './context.ts';
 
-/** Store credentials are environment variables, so only a restart of the container picks up rotated ones. */
-const MAX_DENIED_MS = 120_000;
-
 const log: Log = (msg, fields) => {
   process.stdout.write(`${JSON.stringify({ time: new Date().toISOString(), msg, ...fields })}\n`);
 };
@@ -39,18 +36,9 @@ export const archiveCommand = async (options: {
     response.setHeader('content-type', 'application/json');
     response.end(JSON.stringify(archiver.report()));
   }).listen(options.port);
-  const denied = Promise.withResolvers<never>();
-  const timer = setInterval(() => {
-    const { problems } = archiver.report();
-    // While the cluster is unreachable, the buffer may hold the only copy of its last writes.
-    if (problems.some(({ task, reason }) => task === 'watch' && reason !== 'BufferFull')) return;
-    const problem = problems.find(({ task }) => task === 'upload');
-    if (problem?.reason === 'AccessDenied' && problem.forMs >= MAX_DENIED_MS) denied.reject(new Error(problem.message));
-  }, MAX_DENIED_MS / 4);
   try {
-    await Promise.race([archiver.stopped, denied.promise]);
+    await archiver.stopped;
   } finally {
-    clearInterval(timer);
     server.close().closeAllConnections();
     store.close();
   }

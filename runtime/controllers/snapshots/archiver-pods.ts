@@ -10,9 +10,10 @@ import { ARCHIVER_CONTAINER, type ArchiverPodOptions, archiverPod } from '../../
 import { claimNames, withStoreAffinity } from '../../core/snapshots/store-affinity.ts';
 import { ARCHIVER_REQUEST_ENV, type ArchiverReport, type ArchiverRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
+import { CREDENTIALS_VOLUME } from '../../core/store/s3.ts';
 import { locationName } from '../../core/store/stores.ts';
 import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
-import { FIELD_MANAGER } from '../context.ts';
+import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { containerStatus, hasTerminated } from '../observe/helper-pods.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { type NodeContext, observeNodeByName } from '../observe/nodes.ts';
@@ -130,10 +131,40 @@ const secretVersions = ({ secrets }: SnapshotContext, namespace: string, { spec 
     .flatMap((view) => (view.is === 'there' ? [view.secret.metadata.resourceVersion] : []))
     .join();
 
-/** Changing an annotation makes the kubelet mount a rotated password or certificate now instead of in a minute. */
-export const refreshSecrets = async (ctx: SnapshotContext, pod: Stored<Pod>, signal: AbortSignal): Promise<void> => {
+/** The archivers' last reports by Pod UID, for each schedule's `namespace/name`. */
+type Polls = ReadonlyMap<
+  string,
+  { readonly poll?: { readonly reports: ReadonlyMap<string, ArchiverReport | undefined> } }
+>;
+
+const DENIED_REFRESH_MS = 10_000;
+/** After this long, the kubelet's periodic sync has run too, so the Secret itself must be wrong. */
+const MAX_DENIED_REFRESH_MS = 120_000;
+
+/**
+ * A value that keeps changing while the store has recently begun to deny the Pod's credentials. The controller does not
+ * read them, so a denial is its only sign of a rotation.
+ */
+const denialMark = (
+  { archives, clock }: SnapshotContext & { readonly archives: Polls },
+  { metadata, spec }: Stored<Pod>,
+): string => {
+  const schedule = clusterKey({ namespace: metadata.namespace ?? '', name: metadata.labels?.[LABELS.archiver] ?? '' });
+  const { problems = [] } = archives.get(schedule)?.poll?.reports.get(metadata.uid) ?? {};
+  const isDenied = problems.some(({ reason, forMs }) => reason === 'AccessDenied' && forMs < MAX_DENIED_REFRESH_MS);
+  return isDenied && spec?.volumes?.some(({ name }) => name === CREDENTIALS_VOLUME) === true
+    ? `/denied-${Math.floor(clock.now() / DENIED_REFRESH_MS)}`
+    : '';
+};
+
+/** Changing an annotation makes the kubelet mount a rotated Secret now instead of in a minute. */
+export const refreshSecrets = async (
+  ctx: SnapshotContext & { readonly archives: Polls },
+  pod: Stored<Pod>,
+  signal: AbortSignal,
+): Promise<void> => {
   const { namespace = '', name, uid, annotations } = pod.metadata;
-  const versions = secretVersions(ctx, namespace, pod);
+  const versions = secretVersions(ctx, namespace, pod) + denialMark(ctx, pod);
   if (versions === '' || versions === annotations?.[ANNOTATIONS.certificates]) return;
   const patch = { metadata: { uid, annotations: { [ANNOTATIONS.certificates]: versions } } };
   const ref = { resource: resources.pods, namespace, name };

@@ -29,7 +29,7 @@ import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } 
 import { seedAffinity } from '../pods/scheduling.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
-import { storeAccess, storeOf } from '../store/stores.ts';
+import { fixedStoreAccess, storeAccess, storeOf } from '../store/stores.ts';
 
 /**
  * The command that starts the agent in the controller's image. Snapshots stream through it in short-lived buffers, and
@@ -211,8 +211,9 @@ const fromSnapshot = (
   { agent, server }: Builders,
   work: string = WORK_DIR,
   on: VolumeMount = DATA,
+  access: typeof storeAccess = storeAccess,
 ): SeedSteps => {
-  const store = storeAccess(source.location, true, of.installation);
+  const store = access(source.location, true, of.installation);
   const { location, opened, loginOptional, sha256 } = source;
   const fetch = agent('fetch', ['--work', work], [on, ...store.mounts]);
   const request = {
@@ -364,7 +365,14 @@ export const memoryFill = (
   const etcd = spec.template.spec.containers.find(({ name }) => name === CONTAINER);
   // Data written to the tmpfs counts towards the writing container's memory limit, so the agent gets etcd's limit.
   const { agent, server } = builders(of, etcd?.resources ?? helperResources(spec, 'seed'));
-  const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK_DIR, work);
+  const fetched = fromSnapshot(
+    of,
+    { from: 'snapshot', location, sha256 },
+    { agent, server },
+    MEMORY_WORK_DIR,
+    work,
+    fixedStoreAccess,
+  );
   const to = `${DATA_MOUNT}/${incarnationName(member, token)}`;
   return {
     steps: [

@@ -7,6 +7,11 @@ const CA_MOUNT = '/etc/etcd-operator/store-ca';
 /** The file with additional CAs to trust for the server's certificate. */
 export const STORE_CA = `${CA_MOUNT}/ca.crt`;
 
+export const CREDENTIALS_VOLUME = 'store-credentials';
+/** Directory with the store's credentials, one file per entry of {@link CREDENTIAL_KEYS}. */
+export const CREDENTIALS_MOUNT = '/etc/etcd-operator/store-credentials';
+export const CREDENTIAL_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'] as const;
+
 /**
  * Without these variables, the SDK falls back to the node's cloud identity when it finds no credentials, and that
  * identity may have access to other tenants' buckets. A configuration file could have the same effect.

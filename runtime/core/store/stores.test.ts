@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { memoryFill } from '../restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from './installation.ts';
 import type { StoreFields } from './location.ts';
 import { writtenSourceURI } from './sources.ts';
@@ -52,7 +53,7 @@ describe('a Pod', () => {
     );
     assert.deepEqual(
       volumes.map(({ secret }) => secret?.secretName),
-      ['ca', 'keys'],
+      ['ca', 'keys', 's3'],
     );
   });
 
@@ -78,4 +79,25 @@ describe('a Pod', () => {
     ]);
     assert.deepEqual(env({ pvc: volume }), []);
   });
+});
+
+test('an in-memory member that restores does not mount the credentials, which would change its Pod', () => {
+  const { volumes } = memoryFill({
+    namespace: 'team-a',
+    member: 'demo-0',
+    token: 'aaaaa',
+    clusterToken: 'restored',
+    bump: 1n,
+    agentImage: 'agent',
+    installation: DEFAULT_INSTALLATION,
+    location: read({ s3: { ...bucket, credentialsSecretRef: { name: 's3' } } }),
+    sha256: 'a'.repeat(64),
+    spec: {
+      clusterName: 'demo',
+      version: '3.6.16',
+      storage: { medium: 'Memory', retention: 'Delete' },
+      template: { metadata: {}, spec: { containers: [] } },
+    },
+  });
+  assert.deepEqual(volumes, [{ name: 'recovery', emptyDir: {} }]);
 });

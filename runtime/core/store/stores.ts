@@ -9,7 +9,7 @@ import type { Installation } from './installation.ts';
 import type { LocationOf, Store, StoreAccess, StoreFields, StoreLocation } from './location.ts';
 import { proxyEnv } from './proxy.ts';
 import { pvc } from './pvc.ts';
-import { s3, WITHOUT_NODE_IDENTITY } from './s3.ts';
+import { CREDENTIAL_KEYS, CREDENTIALS_MOUNT, CREDENTIALS_VOLUME, s3, WITHOUT_NODE_IDENTITY } from './s3.ts';
 
 const STORES: { readonly [Kind in StoreKind]: (location: LocationOf<Kind>) => Store } = { s3, pvc };
 
@@ -60,8 +60,11 @@ export const KEYS_MOUNT = '/etc/etcd-operator/snapshot-keys';
 /** The entry with the key for new snapshots. */
 export const CURRENT_KEY = 'key';
 
-/** What a Pod needs to access the store, including the encryption keys. */
-export const storeAccess = (
+/**
+ * What a Pod needs to access the store, including the encryption keys, with the credentials that the store has when a
+ * container starts. Member Pods use this, because another volume would change their rendering.
+ */
+export const fixedStoreAccess = (
   location: StoreLocation,
   readOnly: boolean,
   { nodeIdentity, storeProxy }: Pick<Installation, 'nodeIdentity' | 'storeProxy'>,
@@ -85,5 +88,22 @@ export const storeAccess = (
       // Optional, as in s3.ts, so that the agent can report which Secret is missing.
       ...(keys === undefined ? [] : [{ name: 'snapshot-keys', secret: { secretName: keys, optional: true } }]),
     ],
+  };
+};
+
+/**
+ * Like {@link fixedStoreAccess}, but also mounts the credentials, so that a running agent follows their rotation. The
+ * variables remain: they make the kubelet name a missing Secret or key, and an older agent reads nothing else.
+ */
+export const storeAccess: typeof fixedStoreAccess = (location, readOnly, installation) => {
+  const access = fixedStoreAccess(location, readOnly, installation);
+  const secretName = location.kind === 's3' ? location.credentialsSecretRef?.name : undefined;
+  if (secretName === undefined) return access;
+  const items = CREDENTIAL_KEYS.map((key) => ({ key, path: key }));
+  return {
+    ...access,
+    mounts: [...access.mounts, { name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_MOUNT, readOnly: true }],
+    // Optional, because only temporary credentials have a session token.
+    volumes: [...access.volumes, { name: CREDENTIALS_VOLUME, secret: { secretName, optional: true, items } }],
   };
 };
