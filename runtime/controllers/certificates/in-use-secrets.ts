@@ -7,11 +7,11 @@ import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { type InUse, inUseSecret } from '../../core/certificates/in-use-secret.ts';
+import { type InUse, inUseSecret, isVolumeOwner, rootSecretOwners } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { KubeError, resources } from '../../ports/kube.ts';
 import { type NamedSecrets, secretBytes } from '../../ports/secrets.ts';
-import { type ClusterName, type ControllerContext, FIELD_MANAGER } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 
 /**
  * Returns the name of the Secret from which the controller's Pods read the root password. This is the in-use copy,
@@ -58,7 +58,11 @@ export const writeInUseSecret = async (
     throw new KubeError('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the operator did not create it`);
   }
   const removedKeys = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
-  const { labels, ownerReferences } = wanted.metadata;
+  const { labels } = wanted.metadata;
+  const ownerReferences = [
+    ...wanted.metadata.ownerReferences,
+    ...(metadata.ownerReferences ?? []).filter(isVolumeOwner),
+  ];
   ctx.secrets.keep(
     await ctx.kube.mergePatch<Secret>(
       { resource: resources.secrets, namespace, name },
@@ -73,6 +77,30 @@ export const writeInUseSecret = async (
         data: { ...removedKeys, ...wanted.data },
       },
       options,
+    ),
+  );
+};
+
+/** Adds the owners that keep the root password for as long as the cluster or any of its volumes exists. */
+export const ensureRootSecretOwners = async (
+  { kube, secrets, caches }: ControllerContext,
+  { namespace, name: cluster }: ClusterName,
+  quorum: NonNullable<Observed['quorum']>,
+  signal: AbortSignal,
+): Promise<void> => {
+  const view = secrets.get(namespace, inUseSecretName(cluster, 'root'));
+  if (quorum.deleting || view.is !== 'there' || view.secret.type !== IN_USE_TYPE) return;
+  const { name, uid, resourceVersion, ownerReferences: present = [] } = view.secret.metadata;
+  const volumes = caches.volumes
+    .byIndex(clusterKey({ namespace, name: cluster }))
+    .flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [metadata] : []));
+  const ownerReferences = rootSecretOwners(present, { cluster, quorum }, volumes);
+  if (ownerReferences === undefined) return;
+  secrets.keep(
+    await kube.mergePatch<Secret>(
+      { resource: resources.secrets, namespace, name },
+      { metadata: { uid, resourceVersion, ownerReferences } },
+      { signal, fieldManager: FIELD_MANAGER },
     ),
   );
 };

@@ -14,6 +14,7 @@ import { ANNOTATIONS, type CertificatePurpose, certificateSecretName, LABELS } f
 import type { Observed } from '../../core/cluster/observed.ts';
 import { apiVersionOf, isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
+import { ensureRootSecretOwners } from './in-use-secrets.ts';
 
 /**
  * The retry delay after a rejected request (usually a missing permission) or while a Certificate is missing. Retrying
@@ -74,8 +75,9 @@ export type SecretOwnership = {
   forget(cluster: ClusterName): void;
 };
 
-export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerContext): SecretOwnership => {
-  const notBefore = new Map<string, number>();
+/** Also maintains the owners of the root password's Secret. */
+export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership => {
+  const { kube, secrets, clock, log } = ctx;
 
   const getCertificate = async (secret: Stored<Secret>, namespace: string, signal: AbortSignal) => {
     const name = secret.metadata.annotations?.[CERTIFICATE_NAME] ?? '';
@@ -129,25 +131,42 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
     return complete;
   };
 
+  /** Each task has its own retry delay, so that a missing Certificate does not leave the root password unprotected. */
+  const tasks = [
+    {
+      run: async (...args: Parameters<typeof ensure>): Promise<boolean> => {
+        await ensureRootSecretOwners(ctx, ...args);
+        return true;
+      },
+      notBefore: new Map<string, number>(),
+      warning: "cannot set owner references on the root password's Secret; it will not be kept with retained volumes",
+    },
+    {
+      run: ensure,
+      notBefore: new Map<string, number>(),
+      warning:
+        'cannot set owner references on Secrets issued by cert-manager; they will not be deleted with the cluster',
+    },
+  ];
+
   return {
     ensure: async ({ cluster: name, namespace, quorum }, signal) => {
       const key = clusterKey({ name, namespace });
-      if (quorum === undefined || clock.elapsed() < (notBefore.get(key) ?? 0)) return;
-      try {
-        if (!(await ensure({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + RETRY_MS);
-      } catch (error) {
-        // The Secret changed after it was read, and that change triggers another reconcile.
-        if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) return;
-        if (!isKubeError(error)) throw error;
-        notBefore.set(key, clock.elapsed() + RETRY_MS);
-        log.warn(
-          { cluster: key, message: error.message },
-          'cannot set owner references on Secrets issued by cert-manager; they will not be deleted with the cluster',
-        );
+      for (const { run, notBefore, warning } of tasks) {
+        if (quorum === undefined || clock.elapsed() < (notBefore.get(key) ?? 0)) continue;
+        try {
+          if (!(await run({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + RETRY_MS);
+        } catch (error) {
+          // The Secret changed after it was read, and that change triggers another reconcile.
+          if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) continue;
+          if (!isKubeError(error)) throw error;
+          notBefore.set(key, clock.elapsed() + RETRY_MS);
+          log.warn({ cluster: key, message: error.message }, warning);
+        }
       }
     },
     forget: (cluster) => {
-      notBefore.delete(clusterKey(cluster));
+      for (const { notBefore } of tasks) notBefore.delete(clusterKey(cluster));
     },
   };
 };

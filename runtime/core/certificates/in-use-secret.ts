@@ -87,3 +87,27 @@ export const inUseSecret = ({ namespace, cluster, quorum, purpose, annotations, 
     },
     data,
   }) satisfies Secret;
+
+const VOLUME_KIND = 'PersistentVolumeClaim';
+
+export const isVolumeOwner = ({ kind }: OwnerReference): boolean => kind === VOLUME_KIND;
+
+/**
+ * The owners that the root password's Secret should have, or undefined if it has them. The data on the volumes needs
+ * that password, so they own the Secret too, and Kubernetes deletes it only after the last retained one. They are added
+ * while the cluster runs, because the garbage collector does not wait for its teardown.
+ *
+ * Owners are never removed here, since the garbage collector removes those that no longer exist.
+ */
+export const rootSecretOwners = (
+  present: readonly OwnerReference[],
+  { cluster, quorum }: Pick<InUse, 'cluster' | 'quorum'>,
+  volumes: readonly { readonly name: string; readonly uid: string }[],
+): readonly OwnerReference[] | undefined => {
+  const missing = [
+    ...clusterOwners(cluster, quorum),
+    ...volumes.map(({ name, uid }) => ({ apiVersion: 'v1', kind: VOLUME_KIND, name, uid, blockOwnerDeletion: false })),
+  ].filter(({ uid }) => !present.some((owner) => owner.uid === uid));
+  // The garbage collector removes the reference to an EtcdCluster that is being deleted, and would do so again.
+  return missing.every(({ kind }) => kind === 'EtcdCluster') ? undefined : [...present, ...missing];
+};
