@@ -76,7 +76,10 @@ spec:
     enabled: true
     rootCredentialsSecretRef: {name: shared-root}
     allowUsers:
-      - namespaceSelector: {matchLabels: {etcd: shared}}
+      - namespaceSelector:
+          matchLabels: {etcd: shared}
+          # A namespace with this name would get vcluster's keys.
+          matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [registry]}]
         prefixes: ['/{namespace}/']
       # vcluster has fixed prefixes.
       - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: vcluster}}
