@@ -2447,7 +2447,7 @@ spec:
                             x-kubernetes-list-type: atomic
                             description: >-
                               An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace}
-                              stands for the EtcdUser's namespace, as in /{namespace}/.
+                              stands for the EtcdUser's namespace, as in /tenants/{namespace}/.
                             items:
                               type: string
                               maxLength: 256
@@ -2455,8 +2455,15 @@ spec:
                                 - rule: self.matches('^([!-z|~]|[{]namespace[}])*/$')
                                   message: >-
                                     spec.auth.allowUsers[].prefixes must end in a slash and be printable ASCII, with braces only in
-                                    {namespace}; use a prefix such as /{namespace}/
+                                    {namespace}; use a prefix such as /tenants/{namespace}/
                           access: {type: string, enum: [Read, ReadWrite], description: The most that an EtcdUser may ask for. Defaults to ReadWrite.}
+                    resetRootPasswordOnRestore:
+                      type: boolean
+                      description: >-
+                        Set to restore a snapshot or archive whose root password is lost. If the data accepts no
+                        password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at
+                        bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory
+                        storage.
                     rootWithoutPassword:
                       type: boolean
                       description: >-

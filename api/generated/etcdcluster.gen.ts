@@ -1206,7 +1206,7 @@ export interface EtcdClusterAuthAllowUser {
    */
   namespaceSelector: EtcdClusterAuthAllowUserNamespaceSelector;
   /**
-   * An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace} stands for the EtcdUser's namespace, as in /{namespace}/.
+   * An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace} stands for the EtcdUser's namespace, as in /tenants/{namespace}/.
    */
   prefixes: string[];
   /**
@@ -1235,6 +1235,10 @@ export interface EtcdClusterAuth {
    * Which other namespaces may have EtcdUsers for this cluster, and with which keys. EtcdUsers in the cluster's own namespace are always allowed. Narrowing a rule revokes what it no longer allows.
    */
   allowUsers?: EtcdClusterAuthAllowUser[];
+  /**
+   * Set to restore a snapshot or archive whose root password is lost. If the data accepts no password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory storage.
+   */
+  resetRootPasswordOnRestore?: boolean;
   /**
    * Set for taken-over or restored data whose root user has no password. The operator then authenticates with its client certificate, whose common name must be root. It cannot enable authentication in this mode.
    */

@@ -593,7 +593,7 @@ export interface EtcdQuorumAuthAllowUser {
    */
   namespaceSelector: EtcdQuorumAuthAllowUserNamespaceSelector;
   /**
-   * An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace} stands for the EtcdUser's namespace, as in /{namespace}/.
+   * An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace} stands for the EtcdUser's namespace, as in /tenants/{namespace}/.
    */
   prefixes: string[];
   /**
@@ -617,6 +617,10 @@ export interface EtcdQuorumAuth {
    * The limit that policies set on the EtcdUsers of each namespace. Defaults to 1000.
    */
   maxUsersPerNamespace?: number;
+  /**
+   * Whether a restore from a backup replaces a root password that the operator does not have.
+   */
+  resetRootPasswordOnRestore?: boolean;
   /**
    * Secret of type kubernetes.io/basic-auth with the root password. Set when enabled is true.
    */

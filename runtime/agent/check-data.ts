@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { type Comparison, compareData } from './compare-data.ts';
 import type { Fetched } from './fetch-snapshot.ts';
+import { resetRootPassword } from './reset-root-password.ts';
 import { withRootToken } from './root-token.ts';
 import { Unrestorable } from './unrestorable.ts';
 
@@ -17,6 +18,8 @@ export type Opened = {
   readonly keys: string;
   /** etcd's hash of the data; absent if it was not compared with the manifest's. */
   readonly hash?: string;
+  /** Appears in the Pod's log and termination message. */
+  readonly rootPasswordReset?: true;
 };
 
 const POLL_INTERVAL_MS = 500;
@@ -53,7 +56,7 @@ const logInAsRoot = async ({ roots }: CheckOptions): Promise<EtcdMemberClient> =
   }
   throw new Unrestorable(
     'AuthCredentialsRejected',
-    "root had a different password when the snapshot was taken, so the operator could not log in after a restore: it has only the password in the cluster's Secret and the most recent previous ones. Put the old password in the Secret, wait until the cluster uses it, then restore",
+    'root had a different password when the backup was taken, so the operator could not log in after a restore. Set spec.auth.resetRootPasswordOnRestore of the EtcdCluster to replace it (not with in-memory storage), or put the old password in the root Secret. A new cluster then continues; a running one must be using that password before you restore again',
   );
 };
 
@@ -118,17 +121,22 @@ export const checkOpenedData = async (promised: Fetched, options: CheckOptions):
 const isLoginFailure = (error: unknown): boolean =>
   error instanceof Unrestorable && ['AuthRequiredNotConfigured', 'AuthCredentialsRejected'].includes(error.reason);
 
+/** @param newPassword replaces a root password that is none of the known ones, if the login is optional */
 export const checkCommand = async (
   work: string,
   result: string,
   url: string,
   options: CheckOptions,
+  newPassword?: string,
 ): Promise<Opened> => {
   const path = join(work, result);
   const promised = JSON.parse(await readFile(path, 'utf8')) as Fetched;
-  const opened = await checkOpenedData(promised, options).catch((error: unknown) => {
+  const opened = await checkOpenedData(promised, options).catch(async (error: unknown): Promise<Opened> => {
     if (promised.loginOptional !== true || !isLoginFailure(error)) throw error;
-    return withRootToken({ work, url }, (client) => checkOpenedData(promised, { client, roots: [] }));
+    const checked = await withRootToken({ work, url }, (client) => checkOpenedData(promised, { client, roots: [] }));
+    if (newPassword === undefined) return checked;
+    await resetRootPassword({ work, url }, newPassword);
+    return { ...checked, rootPasswordReset: true };
   });
   await writeFile(path, JSON.stringify({ ...promised, ...opened }));
   return opened;

@@ -91,7 +91,7 @@ export const clearWork = async (work: string): Promise<void> => {
   await mkdir(work, { recursive: true, mode: 0o700 });
   await rm(join(work, 'restored'), { recursive: true, force: true });
   await rm(join(work, 'opened'), { recursive: true, force: true });
-  await rm(join(work, 'snapshot.db'), { force: true });
+  for (const file of ['snapshot.db', 'reset.db', 'reset.db.part']) await rm(join(work, file), { force: true });
 };
 
 /**

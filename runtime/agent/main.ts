@@ -123,21 +123,25 @@ program
   .description("compare the data served by etcd with the snapshot's manifest")
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
-  .action(async ({ endpoint, work }: { endpoint: string; work: string }) => {
-    const { ETCD_USERNAME: username, ETCD_PASSWORD: password, ETCD_FORMER_PASSWORDS: former } = process.env;
-    const client = createMemberClient({ url: endpoint });
-    const roots =
-      username === undefined || password === undefined
-        ? []
-        : [password, ...formerPasswords(former)].map((one) =>
-            createMemberClient({ url: endpoint, auth: { username, password: one } }),
-          );
-    try {
-      printJson({ opened: await checkCommand(work, RESULT, endpoint, { client, roots }) });
-    } finally {
-      for (const one of [client, ...roots]) one.close();
-    }
-  });
+  .option('--reset-root-password', 'set the password from the environment if the data accepts none of the known ones')
+  .action(
+    async ({ endpoint, work, resetRootPassword }: { endpoint: string; work: string; resetRootPassword?: true }) => {
+      const { ETCD_USERNAME: username, ETCD_PASSWORD: password, ETCD_FORMER_PASSWORDS: former } = process.env;
+      const client = createMemberClient({ url: endpoint });
+      const roots =
+        username === undefined || password === undefined
+          ? []
+          : [password, ...formerPasswords(former)].map((one) =>
+              createMemberClient({ url: endpoint, auth: { username, password: one } }),
+            );
+      try {
+        const newPassword = resetRootPassword === true ? password : undefined;
+        printJson({ opened: await checkCommand(work, RESULT, endpoint, { client, roots }, newPassword) });
+      } finally {
+        for (const one of [client, ...roots]) one.close();
+      }
+    },
+  );
 
 program
   .command('report')

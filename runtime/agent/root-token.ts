@@ -1,4 +1,4 @@
-/** Reads a temporary etcd as root without a password. That etcd must run with `agentTokenOption`. */
+/** Accesses a temporary etcd as root without a password. That etcd must run with `agentTokenOption`. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

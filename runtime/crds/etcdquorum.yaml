@@ -315,12 +315,13 @@ spec:
                             x-kubernetes-list-type: atomic
                             description: >-
                               An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace}
-                              stands for the EtcdUser's namespace, as in /{namespace}/.
+                              stands for the EtcdUser's namespace, as in /tenants/{namespace}/.
                             items:
                               type: string
                               maxLength: 256
                           access: {type: string, enum: [Read, ReadWrite], description: The most that an EtcdUser may ask for. Defaults to ReadWrite.}
                     maxUsersPerNamespace: {type: integer, format: int32, minimum: 0, description: The limit that policies set on the EtcdUsers of each namespace. Defaults to 1000.}
+                    resetRootPasswordOnRestore: {type: boolean, description: Whether a restore from a backup replaces a root password that the operator does not have.}
                     rootCredentialsSecretName: {type: string, maxLength: 253, description: Secret of type kubernetes.io/basic-auth with the root password. Set when enabled is true.}
                 externalNames:
                   type: array

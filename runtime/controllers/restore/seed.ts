@@ -27,6 +27,19 @@ const withAssumedAuth = ({ spec, status }: ObservedQuorum): Pick<ObservedQuorum,
   status: { authEnabled: status.authEnabled ?? spec.auth !== undefined },
 });
 
+const rootCredentials = ({ ctx, observed, decision }: StepContext): string | undefined => {
+  const { quorum, clusterID } = decision.clusterState;
+  if (quorum === undefined) return undefined;
+  // A new cluster has no password in use. An in-use Secret would be that of a deleted cluster with retained volumes,
+  // and would hide the password that the user provides for the backup.
+  if (clusterID === undefined) return quorum.spec.auth?.rootCredentialsSecretName;
+  return rootSecretName(
+    ctx.secrets,
+    { namespace: observed.namespace, name: observed.cluster },
+    withAssumedAuth(quorum),
+  );
+};
+
 /**
  * Writes the references to the EtcdMember before creating the volume and then the seed Pod, so that no object exists
  * without a reference.
@@ -70,14 +83,8 @@ export const seed = async (stepCtx: StepContext, step: SeedOptions): Promise<Out
       clusterToken: step.clusterToken,
       source: step.source,
       bump: step.bump,
-      credentials:
-        quorum === undefined
-          ? undefined
-          : rootSecretName(
-              ctx.secrets,
-              { namespace: observed.namespace, name: observed.cluster },
-              withAssumedAuth(quorum),
-            ),
+      credentials: rootCredentials(stepCtx),
+      resetRootPassword: quorum?.spec.auth?.resetRootPasswordOnRestore,
       agentImage,
       installation: ctx.installation,
       clusterUID,

@@ -79,6 +79,8 @@ export type Seeding = {
   readonly bump: bigint;
   /** The Secret with the root password, if authentication is enabled. */
   readonly credentials: string | undefined;
+  /** Whether root gets the password from `credentials` if a backup accepts none of the known ones. */
+  readonly resetRootPassword?: boolean | undefined;
   readonly agentImage: string;
   readonly installation: Installation;
   readonly clusterUID: string | undefined;
@@ -175,22 +177,33 @@ const fromSurvivor = (
   };
 };
 
+type RootLogin = Partial<Pick<Seeding, 'credentials' | 'resetRootPassword'>>;
+
+/**
+ * An in-memory member restores the stored data again in its own Pod, which would bring the old password back after this
+ * Pod had accepted the data.
+ */
+const resetsRootPassword = ({ spec, credentials, resetRootPassword }: Pick<Seeding, 'spec'> & RootLogin): boolean =>
+  resetRootPassword === true && credentials !== undefined && spec.volumeClaimTemplate !== undefined;
+
 /**
  * Opens the snapshot in a temporary etcd. The original revisions are kept, so that the hash and key count can be
  * compared with those recorded when the snapshot was taken.
  */
 const verificationSteps = (
-  { spec, credentials }: Pick<Seeding, 'spec'> & Partial<Pick<Seeding, 'credentials'>>,
+  of: Pick<Seeding, 'spec'> & RootLogin,
   { agent, server }: Builders,
   loginOptional: boolean,
 ): readonly Container[] => {
+  const { spec, credentials } = of;
+  const reset = resetsRootPassword(of) ? ['--reset-root-password'] : [];
   const options = [...quotaOption(spec), ...(loginOptional ? [agentTokenOption(WORK_DIR)] : [])];
   const copy = { name: 'opened', dataDirectory: `${WORK_DIR}/opened` };
   return [
     server('unpack', restoreCommand({ ...copy, snapshot: `${WORK_DIR}/snapshot.db` })),
     { ...server('opened', privateEtcdCommand(copy, ...options)), restartPolicy: 'Always' },
     {
-      ...agent('check', ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR], [DATA]),
+      ...agent('check', ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR, ...reset], [DATA]),
       ...(credentials === undefined ? {} : { env: formerRootLogin(credentials) }),
     },
   ];
@@ -206,7 +219,7 @@ const withFoldMemory = (fetch: Container, spec: EtcdMemberSpec): Container => {
 };
 
 const fromSnapshot = (
-  of: Pick<Seeding, 'spec' | 'installation'> & Partial<Pick<Seeding, 'credentials'>>,
+  of: Pick<Seeding, 'spec' | 'installation'> & RootLogin,
   source: Extract<SeedSource, { from: 'snapshot' }>,
   { agent, server }: Builders,
   work: string = WORK_DIR,
@@ -214,7 +227,8 @@ const fromSnapshot = (
   access: typeof storeAccess = storeAccess,
 ): SeedSteps => {
   const store = access(source.location, true, of.installation);
-  const { location, opened, loginOptional, sha256 } = source;
+  const { location, sha256 } = source;
+  const { opened, loginOptional } = resetsRootPassword(of) ? { opened: true, loginOptional: true } : source;
   const fetch = agent('fetch', ['--work', work], [on, ...store.mounts]);
   const request = {
     source: location,
