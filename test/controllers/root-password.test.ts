@@ -39,7 +39,7 @@ const assertReinstalls = async (harness: Harness): Promise<void> => {
 };
 
 describe('the root password of retained volumes', () => {
-  for (const policy of ['Background'] as const) {
+  for (const policy of ['Background', 'Foreground'] as const) {
     it(
       `survives a ${policy} deletion, so that the cluster resumes with a new one`,
       withAuth(async (harness) => {

@@ -525,8 +525,20 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
           if (inside.length === 0 && finalizers.length === 0) remove(entry);
         } else if (finalizers.includes('foregroundDeletion')) {
           for (const other of dependents) {
-            if (other.object.metadata.deletionTimestamp === undefined) {
-              markDeleted(other, { propagationPolicy: 'Foreground' });
+            if (other.object.metadata.deletionTimestamp !== undefined) continue;
+            const owners = (other.object.metadata.ownerReferences ?? []) as (JsonObject & { uid: string })[];
+            const solid = owners.filter(({ uid }) =>
+              [...entries.values()].some(
+                ({ object: { metadata: owner } }) =>
+                  owner.uid === uid && owner.finalizers?.includes('foregroundDeletion') !== true,
+              ),
+            );
+            // A dependent with another owner only loses the reference.
+            if (solid.length === 0) markDeleted(other, { propagationPolicy: 'Foreground' });
+            else {
+              const next = copyJson(other.object);
+              next.metadata.ownerReferences = solid;
+              commit(other, other.resource, next, other.owners);
             }
           }
           const blocking = dependents.filter((other) =>
