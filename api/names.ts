@@ -179,6 +179,8 @@ export const ANNOTATIONS = {
   protect: `${GROUP}/protect`,
   /** Set by the user on an EtcdCluster to delete it without waiting for a final snapshot. */
   skipLastSnapshot: `${GROUP}/skip-last-snapshot`,
+  /** On an EtcdQuorum: since when the deletion of its EtcdCluster has been waiting for the archive to be closed. */
+  closeArchive: `${GROUP}/close-archive`,
   /** Set by the user on a cluster's cert-manager Secret to keep it when the cluster is deleted. */
   keep: `${GROUP}/keep`,
   /** On an EtcdQuorum: the EtcdPolicies whose changes the cluster may receive now. */

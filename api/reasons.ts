@@ -361,6 +361,8 @@ export const REASONS = {
   LastSnapshotTaken:
     "The deleted EtcdCluster's data is in the snapshot named in the message. To use it, reference it in bootstrap.restore of a new EtcdCluster.",
   BackupFresh: 'The last good snapshot is recent enough. No action is needed.',
+  BackupExists:
+    "The backup destination holds data under this cluster's name that the cluster does not have. List it with kubectl etcd restore, then restore it or set spec.backup.ifExists to Ignore.",
   BackupNotConfigured:
     'spec.backup was removed, so the operator no longer takes snapshots of this EtcdCluster. No action is needed.',
   BackupPending: 'No snapshot has been taken yet. Wait; if this persists, check the Active condition.',
@@ -386,13 +388,15 @@ export const REASONS = {
   ArchiveGap:
     'The archiver missed some revisions, and later ones cannot be restored until it has stored a new base snapshot. If this persists, fix the cause in the message.',
   ArchiveDiverged:
-    "The cluster's history differs from the one archived under its cluster ID, so nothing is being archived. Use another prefix in the backup destination.",
+    "The cluster's history differs from the one archived under its cluster ID, or a copy of the cluster is writing to it, so nothing is being archived. Use another prefix in the backup destination.",
+  ArchiveOpen:
+    'The archive has not been closed, so the cluster that writes to it may still be running. Pause or delete that cluster; this one then continues automatically.',
   ArchiveMaintenanceFailed:
     'The archiver cannot take a base snapshot, merge segments or delete old data, so the archive keeps growing. Fix the cause in the message.',
   ArchiveDamaged:
     'An object of the archive is damaged or missing; the message names it. Restore to a target that does not depend on it, or from a snapshot.',
   ArchiveDiffers:
-    'A restore from the archive gave different data than a snapshot at the same revision. The archiver takes a new base snapshot. Check the members for corruption.',
+    'A restore from the archive gave different data than a snapshot at the same revision. Either may be wrong, so check the members for corruption.',
   ArchiveTargetUnavailable:
     'The archive does not contain the requested time or revision, or several of its histories do. Use a target or cluster ID from the message.',
   ProofOverdue:

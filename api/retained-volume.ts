@@ -13,6 +13,8 @@ export type RetainedMember = {
   readonly peerTls: boolean;
   /** Milliseconds since the epoch. */
   readonly deletedAt: number;
+  /** The URI of `spec.bootstrap.restore`, and empty if there was none. Earlier releases did not record it. */
+  readonly source?: string;
 };
 
 /** Formats a time as a label value, which cannot contain colons: `2026-01-04T00.00Z`. Rounds up to a whole minute. */
@@ -38,13 +40,13 @@ const HEX = /^[0-9a-f]{1,16}$/;
 /** Returns undefined if the annotation is missing or malformed. No member can resume from such a volume. */
 export const parseRetainedMember = (annotation: string | undefined): RetainedMember | undefined => {
   const fields = parseObject(annotation);
-  const { clusterID, memberID, version, peerTls } = fields;
+  const { clusterID, memberID, version, peerTls, source } = fields;
   const deletedAt = Date.parse(String(fields.deletedAt));
   if (typeof clusterID !== 'string' || !HEX.test(clusterID)) return undefined;
   if (typeof memberID !== 'string' || !HEX.test(memberID)) return undefined;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) return undefined;
   if (typeof peerTls !== 'boolean' || Number.isNaN(deletedAt)) return undefined;
-  return { clusterID, memberID, version, peerTls, deletedAt };
+  return { clusterID, memberID, version, peerTls, deletedAt, ...(typeof source === 'string' ? { source } : {}) };
 };
 
 const parseObject = (text: string | undefined): { readonly [field: string]: unknown } => {

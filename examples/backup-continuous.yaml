@@ -18,6 +18,8 @@ spec:
     autoCompactionRetention: 1h # etcd keeps every old revision by default
   backup:
     schedule: "0 3 * * *"
+    # After a disaster, applying this file again restores the newest backup.
+    ifExists: Restore
     retention:
       keepDaily: 14
     proof:

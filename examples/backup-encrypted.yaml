@@ -26,6 +26,8 @@ spec:
   replicas: 1
   backup:
     schedule: "30 2 * * *"
+    # After a disaster, applying this file again restores the newest backup.
+    ifExists: Restore
     retention:
       keepDaily: 14
     destination:

@@ -19,6 +19,8 @@ spec:
     autoCompactionRetention: 1h # etcd keeps every old revision by default
   backup:
     schedule: "*/30 * * * *"
+    # After a disaster, applying this file again restores the newest backup.
+    ifExists: Restore
     retention:
       keepLast: 3
       keepDaily: 7

@@ -62,6 +62,8 @@ const status: Schema = {
       description: 'Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.',
     },
     lastGapTime: time('When the last gap was detected.'),
+    lastLossTime: time('When stored data was last found to have disappeared before keepFor.'),
+    finalRevision: revision('Revision at which the archive was closed, because the cluster is paused or being deleted'),
     sizeBytes: { type: 'integer', format: 'int64', description: "Size of this cluster ID's base snapshots and log." },
     testedRevision: revision('Revision up to which restore tests have read the log'),
     lastTestTime: time('When the last restore test that included the archive finished.'),
@@ -94,8 +96,8 @@ export const archiveTarget = (path: string): Schema => ({
     "Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.",
   'x-kubernetes-validations': [
     {
-      rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest].filter(given, given).size() == 1',
-      message: `${path}.archive must have exactly one of time, revision and latest: true; set one and remove any others`,
+      rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1',
+      message: `${path}.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others`,
     },
   ],
   properties: {
@@ -107,12 +109,17 @@ export const archiveTarget = (path: string): Schema => ({
       description: 'Restores the data as it was at this revision, in decimal and in quotes.',
     },
     latest: { type: 'boolean', description: 'Restores the last archived revision.' },
+    closed: {
+      type: 'boolean',
+      description:
+        'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.',
+    },
     clusterID: {
       type: 'string',
       maxLength: 16,
       pattern: '^[0-9a-f]+$',
       description:
-        "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.",
+        "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.",
     },
   },
 });

@@ -31,6 +31,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'certificates',
     'updates',
     'snapshots',
+    'histories',
     'archive',
     'policies',
     'quorum-loss',

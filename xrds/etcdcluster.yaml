@@ -95,13 +95,12 @@ spec:
             # An empty spec.bootstrap is equivalent to an unset one.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
-                (self.spec.?bootstrap.?restore.hasValue() ?
-                oldSelf.spec.?bootstrap.?restore.hasValue() &&
-                self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore :
-                !oldSelf.spec.?bootstrap.?restore.hasValue())
+                !self.spec.?bootstrap.?restore.hasValue() ||
+                (oldSelf.spec.?bootstrap.?restore.hasValue() &&
+                self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore)
               fieldPath: .spec.bootstrap
               message: >-
-                spec.bootstrap.restore cannot be added, changed or removed after bootstrap; revert the change, and
+                spec.bootstrap.restore cannot be added or changed after bootstrap; revert the change, and
                 create an EtcdRestore or restore into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
@@ -253,6 +252,15 @@ spec:
                       maxLength: 64
                       description: Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
                     suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
+                    ifExists:
+                      type: string
+                      enum: [Restore, Wait, Ignore]
+                      description: >-
+                        What a cluster without volumes does if the destination already holds backups under its
+                        namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore
+                        starts as if there were none. The cluster does not start until the destination has been read,
+                        and it reuses no revision. If unset, it starts empty at once and then reports BackupExists.
+                        On a running cluster, Ignore ends that report.
                     startingDeadlineSeconds:
                       type: integer
                       format: int64
@@ -375,14 +383,21 @@ spec:
                 bootstrap:
                   type: object
                   description: >-
-                    Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the
-                    cluster starts empty.
+                    Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not
+                    changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
                   properties:
                     restore:
                       type: object
                       description: Initializes the cluster from a snapshot.
                       required: [source]
                       properties:
+                        replaces:
+                          type: string
+                          maxLength: 16
+                          pattern: ^[0-9a-f]+$
+                          description: >-
+                            Confirms the restore although the backup destination holds other data of this cluster. Set it to the
+                            cluster ID that the BackupExists reason names.
                         source:
                           type: object
                           description: Storage location for snapshots.
@@ -447,13 +462,14 @@ spec:
                               type: object
                               description: Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
                               x-kubernetes-validations:
-                                - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest].filter(given, given).size() == 1'
-                                  message: 'spec.bootstrap.restore.source.archive must have exactly one of time, revision and latest: true; set one and remove any others'
+                                - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
+                                  message: 'spec.bootstrap.restore.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                               properties:
                                 time: {type: string, format: date-time, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'}
                                 revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                                 latest: {type: boolean, description: Restores the last archived revision.}
-                                clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target."}
+                                closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
+                                clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others."}
                 takeover:
                   type: object
                   description: >-
@@ -608,13 +624,14 @@ spec:
                           type: object
                           description: Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
                           x-kubernetes-validations:
-                            - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest].filter(given, given).size() == 1'
-                              message: 'spec.recovery.source.archive must have exactly one of time, revision and latest: true; set one and remove any others'
+                            - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
+                              message: 'spec.recovery.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                           properties:
                             time: {type: string, format: date-time, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'}
                             revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                             latest: {type: boolean, description: Restores the last archived revision.}
-                            clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target."}
+                            closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
+                            clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others."}
                     clusterID:
                       type: string
                       maxLength: 16
@@ -2812,6 +2829,8 @@ spec:
                         windows: {type: array, description: 'The newest restorable windows, oldest first. Anything between two windows is a gap.', items: {type: object, description: A range in which every revision can be restored., properties: {fromRevision: {type: string, description: 'First revision, in decimal.'}, toRevision: {type: string, description: 'Last revision, in decimal.'}, from: {type: string, format: date-time, description: Earliest time.}, to: {type: string, format: date-time, description: Latest time.}}}}
                         needsBase: {type: boolean, description: 'Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.'}
                         lastGapTime: {type: string, format: date-time, description: When the last gap was detected.}
+                        lastLossTime: {type: string, format: date-time, description: When stored data was last found to have disappeared before keepFor.}
+                        finalRevision: {type: string, description: 'Revision at which the archive was closed, because the cluster is paused or being deleted, in decimal.'}
                         sizeBytes: {type: integer, format: int64, description: Size of this cluster ID's base snapshots and log.}
                         testedRevision: {type: string, description: 'Revision up to which restore tests have read the log, in decimal.'}
                         lastTestTime: {type: string, format: date-time, description: When the last restore test that included the archive finished.}
@@ -2828,6 +2847,15 @@ spec:
                     lastProofTime: {type: string, format: date-time, description: When the last restore test finished.}
                     lastProofResult: {type: string, description: 'Result of the last restore test: Passed, Failed or Blocked.'}
                     lastProvenTime: {type: string, format: date-time, description: When a restore test last passed.}
+                    otherHistory:
+                      type: object
+                      description: >-
+                        The newest data in the destination that is stored under this cluster's name, but that the cluster neither
+                        continues nor has replaced.
+                      properties:
+                        clusterID: {type: string, description: ID of the etcd cluster that it came from.}
+                        revision: {type: string, description: 'Its last revision, in decimal.'}
+                        time: {type: string, format: date-time, description: When it was last added to.}
                 policy:
                   type: object
                   description: Effect of EtcdPolicies on this cluster.

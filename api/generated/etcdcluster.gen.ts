@@ -4,6 +4,10 @@ import type { Affinity, LocalObjectReference, ResourceRequirements, Toleration, 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
+ * What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report.
+ */
+export type EtcdClusterBackupIfExists = 'Restore' | 'Wait' | 'Ignore';
+/**
  * Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
  */
 export type EtcdClusterBackupConcurrencyPolicy = 'Forbid' | 'Allow';
@@ -326,6 +330,10 @@ export interface EtcdClusterBackup {
    */
   suspend?: boolean;
   /**
+   * What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report.
+   */
+  ifExists?: EtcdClusterBackupIfExists;
+  /**
    * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
    */
   startingDeadlineSeconds?: number;
@@ -457,7 +465,11 @@ export interface EtcdClusterBootstrapRestoreSourceArchive {
    */
   latest?: boolean;
   /**
-   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   * Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.
+   */
+  closed?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.
    */
   clusterID?: string;
 }
@@ -491,12 +503,16 @@ export interface EtcdClusterBootstrapRestoreSource {
  */
 export interface EtcdClusterBootstrapRestore {
   /**
+   * Confirms the restore although the backup destination holds other data of this cluster. Set it to the cluster ID that the BackupExists reason names.
+   */
+  replaces?: string;
+  /**
    * Storage location for snapshots.
    */
   source: EtcdClusterBootstrapRestoreSource;
 }
 /**
- * Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the cluster starts empty.
+ * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
  */
 export interface EtcdClusterBootstrap {
   /**
@@ -644,7 +660,11 @@ export interface EtcdClusterRecoverySourceArchive {
    */
   latest?: boolean;
   /**
-   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   * Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.
+   */
+  closed?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.
    */
   clusterID?: string;
 }
@@ -1556,7 +1576,7 @@ export interface EtcdClusterSpec {
    */
   backup?: EtcdClusterBackup;
   /**
-   * Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the cluster starts empty.
+   * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
    */
   bootstrap?: EtcdClusterBootstrap;
   /**
@@ -1755,6 +1775,14 @@ export interface EtcdClusterBackupsArchive {
    */
   lastGapTime?: string;
   /**
+   * When stored data was last found to have disappeared before keepFor.
+   */
+  lastLossTime?: string;
+  /**
+   * Revision at which the archive was closed, because the cluster is paused or being deleted, in decimal.
+   */
+  finalRevision?: string;
+  /**
    * Size of this cluster ID's base snapshots and log.
    */
   sizeBytes?: number;
@@ -1776,6 +1804,23 @@ export interface EtcdClusterBackupsArchive {
    * Items: File name of the object.
    */
   damaged?: string[];
+}
+/**
+ * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+ */
+export interface EtcdClusterBackupsOtherHistory {
+  /**
+   * ID of the etcd cluster that it came from.
+   */
+  clusterID?: string;
+  /**
+   * Its last revision, in decimal.
+   */
+  revision?: string;
+  /**
+   * When it was last added to.
+   */
+  time?: string;
 }
 /**
  * Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
@@ -1805,6 +1850,10 @@ export interface EtcdClusterBackups {
    * When a restore test last passed.
    */
   lastProvenTime?: string;
+  /**
+   * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+   */
+  otherHistory?: EtcdClusterBackupsOtherHistory;
 }
 /**
  * Effect of EtcdPolicies on this cluster.

@@ -437,6 +437,10 @@ export interface EtcdMemberStatus {
    */
   version?: string;
   /**
+   * URI of spec.bootstrap.restore of the EtcdCluster, which is recorded on a retained volume.
+   */
+  bootstrapSource?: string;
+  /**
    * Set if two consecutive comparisons found that this member's data differs from that of others. It is removed when the member is replaced or a later comparison finds no difference.
    */
   dataDifference?: EtcdMemberDataDifference;

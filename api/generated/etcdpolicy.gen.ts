@@ -12,6 +12,7 @@ export type EtcdPolicyMode = 'Audit' | 'Enforce';
  */
 export type EtcdPolicyExisting = 'Keep' | 'Change';
 export type EtcdPolicyLimitsServiceType = 'LoadBalancer' | 'NodePort';
+export type EtcdPolicyLimitsIfBackupExist = 'Restore' | 'Wait' | 'Ignore';
 /**
  * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. HelperPod means the metadata and Pod-level settings of snapshot, restore and other helper Pods. The other kinds are objects that the operator creates from it.
  */
@@ -152,6 +153,10 @@ export interface EtcdPolicyLimits {
    * Allowed S3 endpoint URLs for snapshots.
    */
   storeEndpoints?: string[];
+  /**
+   * Allowed values of spec.backup.ifExists. To demand that it is set, list backup.ifExists in required.
+   */
+  ifBackupExists?: EtcdPolicyLimitsIfBackupExist[];
   /**
    * Allowed ways to authenticate to S3: Secret, ServiceAccount, or Node for the node's identity.
    */

@@ -11,6 +11,18 @@ export type EtcdQuorumMedium = '' | 'Memory';
  */
 export type EtcdQuorumRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
+ * What to do if there are any.
+ */
+export type EtcdQuorumBackupIfExists = 'Restore' | 'Wait' | 'Ignore';
+/**
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+ */
+export type EtcdQuorumBackupDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
+/**
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
+ */
+export type EtcdQuorumBackupDestinationS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
+/**
  * Whether the old members are replaced at once or adopted.
  */
 export type EtcdQuorumTakeoverMode = 'Join' | 'InPlace';
@@ -205,7 +217,11 @@ export interface EtcdQuorumRestoreSourceArchive {
    */
   latest?: boolean;
   /**
-   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   * Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.
+   */
+  closed?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.
    */
   clusterID?: string;
 }
@@ -239,9 +255,150 @@ export interface EtcdQuorumRestoreSource {
  */
 export interface EtcdQuorumRestore {
   /**
+   * Confirms the restore although the backup destination holds other data of this cluster. Set it to the cluster ID that the BackupExists reason names.
+   */
+  replaces?: string;
+  /**
    * Storage location for snapshots.
    */
   source: EtcdQuorumRestoreSource;
+}
+/**
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdQuorumBackupDestinationS3CredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdQuorumBackupDestinationS3CaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Server-side encryption to request.
+ */
+export interface EtcdQuorumBackupDestinationS3ServerSideEncryption {
+  /**
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
+   */
+  mode: EtcdQuorumBackupDestinationS3ServerSideEncryptionMode;
+  /**
+   * ID of the KMS key.
+   */
+  kmsKeyID?: string;
+}
+/**
+ * An S3-compatible bucket.
+ */
+export interface EtcdQuorumBackupDestinationS3 {
+  /**
+   * URL of the server, such as https://s3.example.org.
+   */
+  endpoint: string;
+  /**
+   * Name of an existing bucket.
+   */
+  bucket: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Region used to sign requests. Defaults to us-east-1.
+   */
+  region?: string;
+  /**
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
+   */
+  forcePathStyle?: boolean;
+  /**
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdQuorumBackupDestinationS3CredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdQuorumBackupDestinationS3CaBundleSecretRef;
+  /**
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+   */
+  checksums?: EtcdQuorumBackupDestinationS3Checksums;
+  /**
+   * Server-side encryption to request.
+   */
+  serverSideEncryption?: EtcdQuorumBackupDestinationS3ServerSideEncryption;
+}
+/**
+ * A PersistentVolumeClaim in the same namespace.
+ */
+export interface EtcdQuorumBackupDestinationPvc {
+  /**
+   * Object name.
+   */
+  claimName: string;
+  /**
+   * Directory on the volume under which snapshots are stored.
+   */
+  subPath?: string;
+}
+/**
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+ */
+export interface EtcdQuorumBackupDestinationEncryptionKeySecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+ */
+export interface EtcdQuorumBackupDestinationEncryption {
+  /**
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+   */
+  keySecretRef: EtcdQuorumBackupDestinationEncryptionKeySecretRef;
+}
+/**
+ * Storage location for snapshots.
+ */
+export interface EtcdQuorumBackupDestination {
+  /**
+   * An S3-compatible bucket.
+   */
+  s3?: EtcdQuorumBackupDestinationS3;
+  /**
+   * A PersistentVolumeClaim in the same namespace.
+   */
+  pvc?: EtcdQuorumBackupDestinationPvc;
+  /**
+   * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+   */
+  encryption?: EtcdQuorumBackupDestinationEncryption;
+}
+/**
+ * The backups to look for before bootstrap. Set only with ifExists or restore.
+ */
+export interface EtcdQuorumBackup {
+  /**
+   * What to do if there are any.
+   */
+  ifExists?: EtcdQuorumBackupIfExists;
+  /**
+   * Storage location for snapshots.
+   */
+  destination: EtcdQuorumBackupDestination;
 }
 /**
  * The etcd cluster to take over, and the user's confirmation.
@@ -387,7 +544,11 @@ export interface EtcdQuorumRecoverySourceArchive {
    */
   latest?: boolean;
   /**
-   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   * Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.
+   */
+  closed?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.
    */
   clusterID?: string;
 }
@@ -725,6 +886,10 @@ export interface EtcdQuorumSpec {
    */
   restore?: EtcdQuorumRestore;
   /**
+   * The backups to look for before bootstrap. Set only with ifExists or restore.
+   */
+  backup?: EtcdQuorumBackup;
+  /**
    * The etcd cluster to take over, and the user's confirmation.
    */
   takeover?: EtcdQuorumTakeover;
@@ -935,6 +1100,66 @@ export interface EtcdQuorumReturning {
   deletedAt: string;
 }
 /**
+ * The data in the destination that the cluster starts from. It takes precedence over spec.restore.
+ */
+export interface EtcdQuorumBackupSearchSource {
+  /**
+   * Key of a snapshot, after PREFIX/NAMESPACE/CLUSTER. Unset for the archive.
+   */
+  path?: string;
+  /**
+   * ID of the etcd cluster that the data came from. Unset for an empty database.
+   */
+  clusterID?: string;
+  /**
+   * Revision of the data.
+   */
+  revision?: string;
+}
+export interface EtcdQuorumBackupSearchParent {
+  /**
+   * etcd cluster ID.
+   */
+  clusterID: string;
+  /**
+   * Last stored revision.
+   */
+  revision: string;
+}
+/**
+ * The result of the last search for this cluster's backups before bootstrap.
+ */
+export interface EtcdQuorumBackupSearch {
+  /**
+   * Fingerprint of the settings that the result applies to.
+   */
+  request: string;
+  /**
+   * When the search finished.
+   */
+  at: string;
+  /**
+   * Why the cluster must not start yet. Unset if it may.
+   */
+  reason?: string;
+  /**
+   * Human-readable details.
+   */
+  message: string;
+  /**
+   * The data in the destination that the cluster starts from. It takes precedence over spec.restore.
+   */
+  source?: EtcdQuorumBackupSearchSource;
+  /**
+   * Amount added to the data's revision so that no revision is reused. Unset if the destination has no trace of an earlier cluster.
+   */
+  bump?: string;
+  /**
+   * The histories that the new cluster continues or replaces, newest first.
+   */
+  parents?: EtcdQuorumBackupSearchParent[];
+}
+/**
  * The snapshot that this cluster was bootstrapped from.
  */
 export interface EtcdQuorumRestored {
@@ -962,6 +1187,14 @@ export interface EtcdQuorumRestored {
    * Revision at which the restored cluster started.
    */
   revisionAfter: string;
+  /**
+   * Size of the data, after any decompression.
+   */
+  sizeBytes?: number;
+  /**
+   * True if the archive was closed at this revision, which proves that no acknowledged write was lost.
+   */
+  closed?: boolean;
 }
 /**
  * Result of opening the restored snapshot with etcd on the new volume.
@@ -1436,6 +1669,18 @@ export interface EtcdQuorumOperationRecovery {
    */
   sourceClusterID?: string;
   /**
+   * Amount that a Restore adds to the revision. Defaults to one billion.
+   */
+  bump?: string;
+  /**
+   * Size of the data of a Restore.
+   */
+  sizeBytes?: number;
+  /**
+   * Whether the data of a Restore ends at the final revision of a closed archive.
+   */
+  closed?: boolean;
+  /**
    * Incarnation of the lost cluster whose slot the new member takes.
    */
   replaces?: string;
@@ -1775,6 +2020,14 @@ export interface EtcdQuorumStatus {
    */
   returning?: EtcdQuorumReturning;
   /**
+   * The result of the last search for this cluster's backups before bootstrap.
+   */
+  backupSearch?: EtcdQuorumBackupSearch;
+  /**
+   * When writes were blocked in order to close the archive. Cleared when the cluster resumes.
+   */
+  writesBlockedAt?: string;
+  /**
    * The snapshot that this cluster was bootstrapped from.
    */
   restored?: EtcdQuorumRestored;
@@ -1854,6 +2107,10 @@ export interface EtcdQuorumStatus {
    * Recently finished operations, newest last. Each is added in the update that finishes it and, unlike Events, does not expire after an hour.
    */
   pastChanges?: EtcdQuorumPastChange[];
+  /**
+   * IDs of the last members that were replaced because their data differed. Backups taken from them are not restored automatically.
+   */
+  corruptMembers?: string[];
   /**
    * Repairs that count towards the limit per member and cause. A repair stops counting once the member has been healthy for an hour. The annotation etcd-operator.cozystack.io/retry on the EtcdMember resets the count.
    */

@@ -156,7 +156,11 @@ export interface EtcdRestoreSourceArchive {
    */
   latest?: boolean;
   /**
-   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target.
+   * Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.
+   */
+  closed?: boolean;
+  /**
+   * The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others.
    */
   clusterID?: string;
 }

@@ -211,6 +211,23 @@ export interface EtcdSnapshotArtifact {
   encryptionKeyID?: string;
 }
 /**
+ * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+ */
+export interface EtcdSnapshotOtherHistory {
+  /**
+   * ID of the etcd cluster that it came from.
+   */
+  clusterID: string;
+  /**
+   * Its last revision, in decimal.
+   */
+  revision: string;
+  /**
+   * When it was last added to.
+   */
+  time: string;
+}
+/**
  * Result of applying the schedule's retention policy after this snapshot was stored.
  */
 export interface EtcdSnapshotRetention {
@@ -454,6 +471,10 @@ export interface EtcdSnapshotStatus {
    * etcd member ID of the target.
    */
   memberID?: string;
+  /**
+   * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+   */
+  otherHistory?: EtcdSnapshotOtherHistory;
   /**
    * Result of applying the schedule's retention policy after this snapshot was stored.
    */

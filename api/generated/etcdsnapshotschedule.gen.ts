@@ -7,6 +7,10 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdSnapshotScheduleConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
+ * Copied from spec.backup.ifExists of the EtcdCluster. With Ignore, the next snapshot records that this cluster replaces any other history in the destination.
+ */
+export type EtcdSnapshotScheduleIfExists = 'Restore' | 'Wait' | 'Ignore';
+/**
  * Minimum time between two uploads. Losing the cluster and its archiver loses the writes of up to this long, plus one upload. Defaults to 1s.
  */
 export type EtcdSnapshotScheduleContinuousFlushInterval =
@@ -257,6 +261,10 @@ export interface EtcdSnapshotScheduleSpec {
    */
   concurrencyPolicy?: EtcdSnapshotScheduleConcurrencyPolicy;
   /**
+   * Copied from spec.backup.ifExists of the EtcdCluster. With Ignore, the next snapshot records that this cluster replaces any other history in the destination.
+   */
+  ifExists?: EtcdSnapshotScheduleIfExists;
+  /**
    * Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
    */
   retention?: EtcdSnapshotScheduleRetention;
@@ -375,6 +383,14 @@ export interface EtcdSnapshotScheduleArchive {
    */
   lastGapTime?: string;
   /**
+   * When stored data was last found to have disappeared before keepFor.
+   */
+  lastLossTime?: string;
+  /**
+   * Revision at which the archive was closed, because the cluster is paused or being deleted, in decimal.
+   */
+  finalRevision?: string;
+  /**
    * Size of this cluster ID's base snapshots and log.
    */
   sizeBytes?: number;
@@ -396,6 +412,23 @@ export interface EtcdSnapshotScheduleArchive {
    * Items: File name of the object.
    */
   damaged?: string[];
+}
+/**
+ * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+ */
+export interface EtcdSnapshotScheduleOtherHistory {
+  /**
+   * ID of the etcd cluster that it came from.
+   */
+  clusterID: string;
+  /**
+   * Its last revision, in decimal.
+   */
+  revision: string;
+  /**
+   * When it was last added to.
+   */
+  time: string;
 }
 /**
  * Snapshots that remained after retention was last applied.
@@ -472,6 +505,10 @@ export interface EtcdSnapshotScheduleStatus {
    * State of continuous backup when it was last observed. The archive may be further ahead.
    */
   archive?: EtcdSnapshotScheduleArchive;
+  /**
+   * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
+   */
+  otherHistory?: EtcdSnapshotScheduleOtherHistory;
   /**
    * Snapshots that remained after retention was last applied.
    */

@@ -307,6 +307,15 @@ spec:
         value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
         0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
+        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -343,7 +352,7 @@ spec:
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -633,6 +642,15 @@ spec:
         value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
         0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
+        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -669,7 +687,7 @@ spec:
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -960,6 +978,15 @@ spec:
         value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
         0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
+        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -996,7 +1023,7 @@ spec:
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?

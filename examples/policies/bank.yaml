@@ -21,6 +21,7 @@ spec:
           issuerRef: {name: etcd-peer-ca}
     backup:
       schedule: "0 * * * *"
+      ifExists: Wait
       retention: {keepLast: 24, keepDaily: 30}
       proof: {every: 24}
       destination:
@@ -34,6 +35,7 @@ spec:
     versions: {from: 3.5.24, below: 3.7.0}
     replicas: [3, 5]
     imageRepositories: [registry.bank.example/etcd]
+    ifBackupExists: [Restore, Wait]
     storeEndpoints: [https://s3.bank.example]
     # Users who set their own backup.destination must also set its encryption.
     required: [tls.client, tls.peer, backup.destination.encryption]

@@ -11,6 +11,7 @@ spec:
     storage: {size: 8Gi, storageClassName: fast}
     backup:
       schedule: "30 2 * * *"
+      ifExists: Restore
       retention: {keepDaily: 14}
       destination:
         s3:

@@ -62,7 +62,7 @@ const renderSchedule = (
 const withBackupStatus = (request: RunFunctionRequest): Resource => {
   const before = asRecord(request.desired?.composite?.resource);
   const status = asRecord(asRecord(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;
-  const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof, archive } = status;
+  const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof, archive, otherHistory } = status;
   const backups = Object.entries({
     lastSnapshot,
     lastSuccessfulTime,
@@ -70,6 +70,7 @@ const withBackupStatus = (request: RunFunctionRequest): Resource => {
     lastProofResult: lastProof?.result,
     lastProvenTime,
     archive,
+    otherHistory,
   }).filter(([, value]) => value !== undefined);
   return {
     resource: {

@@ -131,7 +131,11 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         ...omitUndefined({ externalNames: cluster.spec.externalService?.names }),
         ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),
         ...(cluster.spec.bootstrap?.restore === undefined ? {} : { restore: cluster.spec.bootstrap.restore }),
-        ...omitUndefined({ recovery: cluster.spec.recovery, takeover: takeoverSpec(cluster) }),
+        ...omitUndefined({
+          backup: backupSpec(cluster),
+          recovery: cluster.spec.recovery,
+          takeover: takeoverSpec(cluster),
+        }),
       },
     } satisfies EtcdQuorum,
     ready: isConditionTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
@@ -244,3 +248,9 @@ const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot |
  */
 const takeoverSpec = ({ spec: { takeover, backup } }: Cluster): EtcdQuorum['spec']['takeover'] =>
   takeover === undefined || backup === undefined ? takeover : { ...takeover, snapshotFirst: true };
+
+/** For the same reason, the EtcdQuorum names the store that has to be searched before bootstrap. */
+const backupSpec = ({ spec: { bootstrap, backup } }: Cluster): EtcdQuorum['spec']['backup'] =>
+  backup === undefined || (backup.ifExists ?? bootstrap?.restore) === undefined
+    ? undefined
+    : { destination: backup.destination, ...omitUndefined({ ifExists: backup.ifExists }) };

@@ -15,9 +15,11 @@ export const derivedQuota = ({ spec }: Cluster): number | undefined => {
 /** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */
 export const mayExceedQuota = (request: RunFunctionRequest, cluster: Cluster, quota: number): boolean => {
   const { bootstrap, takeover } = cluster.spec;
-  const { returning, pastRestores, recovered } = observedQuorum(request)?.status ?? {};
+  const { returning, pastRestores, recovered, restored, operation } = observedQuorum(request)?.status ?? {};
+  const restoredBytes = restored?.sizeBytes ?? operation?.recovery?.sizeBytes;
   return (
     bootstrap?.restore !== undefined ||
+    (restoredBytes !== undefined && !fitsQuota(restoredBytes, quota)) ||
     takeover !== undefined ||
     returning !== undefined ||
     asArray(pastRestores).some(
@@ -47,8 +49,9 @@ export const wasBootstrapped = (request: RunFunctionRequest): boolean => {
 
 /** Whether the controller has just found data that it did not bootstrap, such as volumes restored by a backup tool. */
 export const hasFoundData = (request: RunFunctionRequest, cluster: Cluster): boolean => {
-  const { clusterID, clusterUID } = observedQuorum(request)?.status ?? {};
+  const { clusterID, clusterUID, restored } = observedQuorum(request)?.status ?? {};
   return (
+    restored?.sizeBytes === undefined &&
     clusterUID === cluster.uid &&
     isNonEmptyString(clusterID) &&
     !isNonEmptyString(cluster.status.clusterID) &&

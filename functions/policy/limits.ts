@@ -249,6 +249,11 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     },
   },
   storeEndpoints: { field: 'S3 endpoint', allows: 'patterns', values: forEachS3Store('store.s3.endpoint') },
+  ifBackupExists: {
+    field: 'spec.backup.ifExists',
+    allows: 'patterns',
+    values: cluster((spec) => presentValues(`${spec}.?backup.?ifExists`)),
+  },
   storeIdentities: {
     field: 'S3 identity',
     allows: 'patterns',

@@ -51,6 +51,10 @@ export type Fetched = {
   readonly loginOptional?: true;
   /** Set if the agent built the file from an archive, and computed `hashKv` and `promisedKeys` itself. */
   readonly folded?: true;
+  /** Set if the archive was closed at this revision. */
+  readonly closed?: true;
+  /** How the data may differ from what was requested. */
+  readonly warning?: string;
 };
 
 const readManifestIfPresent = async (store: SnapshotStore, key: string): Promise<SnapshotManifest | undefined> => {

@@ -20,6 +20,8 @@ import { checkCommand } from './check-data.ts';
 import { copyData, sync } from './copy-data.ts';
 import { decryptFile } from './decrypt-file.ts';
 import { fetchCommand } from './fetch-command.ts';
+import { backupsCommand } from './histories/read-backups.ts';
+import { searchCommand } from './histories/search.ts';
 import { placeData, wasPlaced } from './place-data.ts';
 import { compareRestored, fetchToProve, runAndReport } from './prove-snapshot.ts';
 import { saveSnapshot } from './save-snapshot.ts';
@@ -189,6 +191,20 @@ program
   .command('history')
   .description('list the archived revisions that match the query in the environment')
   .action(async () => printJson(await historyCommand()));
+
+program
+  .command('backups')
+  .description('list the snapshots and archives of the cluster specified in the environment')
+  .action(async () => printJson(await backupsCommand()));
+
+program
+  .command('search')
+  .description('decide from its backups what the new cluster specified in the environment starts from')
+  .requiredOption('--work <directory>', 'scratch directory')
+  .option('--message <file>', 'file for the termination message', '/dev/termination-log')
+  .action(async ({ work, message }: { work: string; message: string }) =>
+    printJson(await searchCommand(work, message)),
+  );
 
 program
   .command('decrypt')

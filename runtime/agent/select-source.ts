@@ -87,7 +87,11 @@ const confirm = async (first: Source, all: readonly Source[], { clientOf, call }
 };
 
 /** Throws {@link NoSource}. */
-export const selectSource = async (members: Members, clusterID: string): Promise<SelectedSource> => {
+export const selectSource = async (
+  members: Members,
+  clusterID: string,
+  corruptMembers?: readonly string[],
+): Promise<SelectedSource> => {
   const candidates = await Promise.all(
     members.names.map(
       async (member): Promise<Candidate> => ({
@@ -99,7 +103,7 @@ export const selectSource = async (members: Members, clusterID: string): Promise
       }),
     ),
   );
-  const ranked = rankSources(candidates, clusterID);
+  const ranked = rankSources(candidates, clusterID, corruptMembers);
   if ('none' in ranked) throw new NoSource(ranked.none);
   const sources = await dropIncomplete(ranked, members);
   return confirm(sources[0] ?? ranked[0], sources, members);

@@ -5,13 +5,17 @@ import { createServer } from 'node:http';
 import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
+import { findOtherHistory } from '../core/histories/lineage.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { retentionRules } from '../core/snapshots/schedule-plan.ts';
 import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../core/snapshots/snapshot-plan.ts';
+import { archiveLocation } from '../core/store/archive.ts';
 import { storeOf } from '../core/store/stores.ts';
 import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/snapshot-store.ts';
 import { applyRetention, type RetentionRequest } from './apply-retention.ts';
+import { readBackups } from './histories/read-backups.ts';
+import { recordLineage } from './histories/record-lineage.ts';
 import { readMemberCredentials } from './member-credentials.ts';
 import { openStore } from './open-store.ts';
 import { readRequest } from './read-request.ts';
@@ -60,6 +64,25 @@ const runRetention = async (of: {
     };
   } catch (error) {
     return { error: (error instanceof Error ? error.message : String(error)).slice(0, 500) };
+  }
+};
+
+/**
+ * Records where the cluster's data comes from, and looks for data that it does not have. Never throws, because the
+ * credentials of a schedule without continuous backup may not cover the directory of the archive.
+ */
+const surveyDestination = async (
+  store: SnapshotStore,
+  { cluster, destination, schedule }: SnapshotRequest,
+): Promise<EtcdSnapshotStatus['otherHistory']> => {
+  try {
+    const location = archiveLocation(destination, { namespace: cluster.namespace, cluster: cluster.name });
+    await recordLineage(store, location, cluster, schedule?.ifExists === 'Ignore');
+    const other = findOtherHistory((await readBackups(store, location, 'some')).histories, cluster.clusterID);
+    return other && { clusterID: other.clusterID, revision: other.lastRevision, time: other.time };
+  } catch (error) {
+    process.stderr.write(`cannot look for the backups of other clusters: ${String(error)}\n`);
+    return undefined;
   }
 };
 
@@ -132,7 +155,8 @@ export const snapshotCommand = async ({
               },
               signal: terminating.signal,
             });
-      await report({ done: true, uri, key, manifest, ...omitUndefined({ retention }) }, termination);
+      const otherHistory = schedule && (await surveyDestination(store, order));
+      await report({ done: true, uri, key, manifest, ...omitUndefined({ retention, otherHistory }) }, termination);
       return 0;
     } finally {
       store.close();

@@ -81,7 +81,7 @@ export const storeSnapshot = async (
   const clientOf = (name: string): EtcdMemberClient =>
     etcd.at(endpoint(order.members.find(({ member }) => member === name)?.url ?? ''));
   const names = order.members.map(({ member }) => member);
-  const source = await selectSource({ names, clientOf, call }, cluster.clusterID);
+  const source = await selectSource({ names, clientOf, call }, cluster.clusterID, cluster.corruptMembers);
   const client = clientOf(source.member);
   const { status, hash, confirmedBy } = source;
   const key = chooseKey(status);

@@ -10,6 +10,7 @@ export type Cause =
   | 'SnapshotNotEncrypted'
   | 'SnapshotKeyUnusable'
   | 'ArchiveDamaged'
+  | 'ArchiveOpen'
   | 'ArchiveTargetUnavailable'
   | 'VolumeTooSmall'
   | 'NotFound'

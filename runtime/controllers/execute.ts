@@ -56,6 +56,7 @@ import {
 import { abandonRestore, advanceRestore, beginRestore, completeRestore, seedFromSnapshot } from './restore/restore.ts';
 import { seed } from './restore/seed.ts';
 import { snapshotOldMembers } from './snapshots/first-snapshot.ts';
+import { blockWrites, endSearch, startSearch, unblockWrites } from './snapshots/histories.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
@@ -115,6 +116,11 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   CompleteRecovery: completeRecovery,
   AbandonRecovery: abandonRecovery,
   RetireLost: retireLost,
+
+  StartSearch: startSearch,
+  EndSearch: endSearch,
+  BlockWrites: blockWrites,
+  UnblockWrites: unblockWrites,
 
   BeginRestore: beginRestore,
   SeedFromSnapshot: seedFromSnapshot,

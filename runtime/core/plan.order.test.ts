@@ -130,16 +130,21 @@ const retained = (until: number | undefined): ObservedRetained => ({
 type Order = { readonly both: () => Observed } | { readonly free: string };
 
 const ORDER: Readonly<Record<string, Order>> = {
-  'deleteUnusedEarly, deleteCluster': {
-    both: () => ({
-      ...observed(...BOOTSTRAPPED, voter(0).replace('slot 0', 'slot 0 deleting')),
-      etcdCluster: known({ exists: false }),
-      early: {
-        volumes: [],
-        placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', incarnation: 'eeeee' }],
-        failed: [],
-      },
-    }),
+  'deleteUnusedEarly, closeArchive': { free: 'closeArchive waits for a minute at most' },
+  'closeArchive, deleteCluster': {
+    both: () => {
+      const of = observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2));
+      assert.ok(of.quorum);
+      return {
+        ...of,
+        quorum: { ...of.quorum, closeRequested: true },
+        etcdCluster: known({ exists: true, uid: 'claim-1', deleting: true, clusterID: 'c1' }),
+        archive: {
+          location: { kind: 'pvc', claimName: 'backups' },
+          status: { uri: 'pvc://backups/a', clusterID: 'c1', lagSeconds: 0 },
+        },
+      };
+    },
   },
   'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster terminate either way' },
   'closeToClients, keepLostVolumes': {
@@ -190,6 +195,15 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
 
+  'searchBackups, formFromSnapshot': {
+    both: () =>
+      withQuorum(observed('want 1', 'slot 0'), {
+        spec: {
+          restore: { source: { pvc: { claimName: 'backups', subPath: 'last.db' } } },
+          backup: { destination: { pvc: { claimName: 'backups' } } },
+        },
+      }),
+  },
   'formFromSnapshot, formCluster': {
     both: () =>
       withQuorum(observed('want 1', 'slot 0'), {
@@ -238,13 +252,13 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () => observed('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), UNRESPONSIVE),
   },
 
-  'setBudget, prepareRestore': {
-    both: () => ({
-      ...observed('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2)),
-      agentImage: 'runtime:test',
-      restores: pendingRestores,
-    }),
+  'setBudget, reopenArchive': {
+    both: () =>
+      withQuorum(observed('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2)), {
+        status: { writesBlockedAt: since },
+      }),
   },
+  'reopenArchive, prepareRestore': { free: 'reopenArchive waits for half a minute at most' },
   'prepareRestore, clearCorruptAlarm': {
     both: () => ({
       ...observed(

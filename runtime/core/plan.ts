@@ -35,6 +35,8 @@ import type { Step } from './cluster/steps.ts';
 import { defragment } from './defragmentation/run.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
 import { bringBack, deleteExpired } from './deletion/undelete.ts';
+import { closeArchive, reopenArchive } from './histories/closing.ts';
+import { searchBackups } from './histories/search-rule.ts';
 import { commitEntry } from './members/commit-entry.ts';
 import { protectLastEndpoint, setBudget } from './members/disruption-budget.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
@@ -98,6 +100,8 @@ export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
     // deleteCluster only handles the Pods and volumes of members, so it would leak these.
     deleteUnusedEarly,
+    // Needs the members, for which deleteCluster only waits and which pause stops.
+    closeArchive,
     // The rules below would repair a cluster that is being deleted.
     deleteCluster,
     // A Pod whose etcd has restarted must be removed from the client Service before any slow step.
@@ -133,6 +137,8 @@ export const PHASES: readonly Phase[] = [
     checkPassword,
   }),
   phase('bootstrap', isUnbootstrapped, {
+    // The rules below would start a cluster that is empty or older than its backups.
+    searchBackups,
     // formCluster would bootstrap an empty cluster even though the spec references a snapshot.
     formFromSnapshot,
     // Always returns a step, so evaluation ends here until the cluster is bootstrapped.
@@ -175,6 +181,8 @@ export const PHASES: readonly Phase[] = [
   phase('data', isListed, {
     // Pods can be evicted at any time, and only an up-to-date PodDisruptionBudget protects the quorum.
     setBudget,
+    // etcd rejects all writes of a cluster that was paused, and its members are not ready, until this rule has run.
+    reopenArchive,
     // A restore may fix the problem that the rules below are waiting on.
     prepareRestore,
     // etcd rejects all writes until these alarms are disarmed.

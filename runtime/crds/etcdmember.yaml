@@ -393,6 +393,7 @@ spec:
                 isVoter: {type: boolean, description: Whether etcd lists the member as a voter.}
                 isLeader: {type: boolean, description: Whether the member is the leader.}
                 version: {type: string, description: Running etcd version.}
+                bootstrapSource: {type: string, description: 'URI of spec.bootstrap.restore of the EtcdCluster, which is recorded on a retained volume.'}
                 dataDifference:
                   type: object
                   description: >-

@@ -127,6 +127,7 @@ spec:
                         schedule: {type: string, minLength: 1, maxLength: 100, description: 'Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 * * * *" (every half hour).'}
                         timeZone: {type: string, minLength: 1, maxLength: 64, description: 'Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.'}
                         suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
+                        ifExists: {type: string, enum: [Restore, Wait, Ignore], description: 'What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report.'}
                         startingDeadlineSeconds: {type: integer, format: int64, minimum: 10, maximum: 2592000, description: 'Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.'}
                         concurrencyPolicy: {type: string, enum: [Forbid, Allow], description: Whether a snapshot may start while the previous one is still running. Defaults to Forbid.}
                         retention:
@@ -631,6 +632,11 @@ spec:
                       maxItems: 32
                       description: Allowed S3 endpoint URLs for snapshots.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
+                    ifBackupExists:
+                      type: array
+                      maxItems: 3
+                      description: Allowed values of spec.backup.ifExists. To demand that it is set, list backup.ifExists in required.
+                      items: {type: string, enum: [Restore, Wait, Ignore]}
                     storeIdentities:
                       type: array
                       maxItems: 32

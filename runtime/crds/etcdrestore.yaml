@@ -141,13 +141,14 @@ spec:
                       type: object
                       description: Restores from a continuous backup instead of a snapshot. With s3 or pvc, the key or subPath is the archive's directory, as shown in status.backups.archive.uri. Without them, the cluster's own archive is used, which a new cluster does not have.
                       x-kubernetes-validations:
-                        - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest].filter(given, given).size() == 1'
-                          message: 'spec.source.archive must have exactly one of time, revision and latest: true; set one and remove any others'
+                        - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
+                          message: 'spec.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                       properties:
                         time: {type: string, format: date-time, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'}
                         revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                         latest: {type: boolean, description: Restores the last archived revision.}
-                        clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the target."}
+                        closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
+                        clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others."}
             status:
               type: object
               description: Progress and result.

@@ -144,6 +144,16 @@ spec:
                 clusterID: {type: string, description: etcd cluster ID.}
                 member: {type: string, description: EtcdMember that the snapshot was taken from.}
                 memberID: {type: string, description: etcd member ID of the target.}
+                otherHistory:
+                  type: object
+                  description: >-
+                    The newest data in the destination that is stored under this cluster's name, but that the cluster neither
+                    continues nor has replaced.
+                  required: [clusterID, revision, time]
+                  properties:
+                    clusterID: {type: string, description: ID of the etcd cluster that it came from.}
+                    revision: {type: string, description: 'Its last revision, in decimal.'}
+                    time: {type: string, format: date-time, description: When it was last added to.}
                 retention:
                   type: object
                   description: Result of applying the schedule's retention policy after this snapshot was stored.

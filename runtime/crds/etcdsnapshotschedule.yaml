@@ -85,6 +85,12 @@ spec:
                   type: string
                   enum: [Forbid, Allow]
                   description: Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
+                ifExists:
+                  type: string
+                  enum: [Restore, Wait, Ignore]
+                  description: >-
+                    Copied from spec.backup.ifExists of the EtcdCluster. With Ignore, the next snapshot records that
+                    this cluster replaces any other history in the destination.
                 retention:
                   type: object
                   description: >-
@@ -223,6 +229,8 @@ spec:
                     windows: {type: array, maxItems: 16, description: 'The newest restorable windows, oldest first. Anything between two windows is a gap.', items: {type: object, description: A range in which every revision can be restored., required: [fromRevision, toRevision, from, to], properties: {fromRevision: {type: string, description: 'First revision, in decimal.'}, toRevision: {type: string, description: 'Last revision, in decimal.'}, from: {type: string, format: date-time, description: Earliest time.}, to: {type: string, format: date-time, description: Latest time.}}}}
                     needsBase: {type: boolean, description: 'Whether new writes cannot be restored until a base snapshot is stored: at first, and after a gap.'}
                     lastGapTime: {type: string, format: date-time, description: When the last gap was detected.}
+                    lastLossTime: {type: string, format: date-time, description: When stored data was last found to have disappeared before keepFor.}
+                    finalRevision: {type: string, description: 'Revision at which the archive was closed, because the cluster is paused or being deleted, in decimal.'}
                     sizeBytes: {type: integer, format: int64, description: Size of this cluster ID's base snapshots and log.}
                     testedRevision: {type: string, description: 'Revision up to which restore tests have read the log, in decimal.'}
                     lastTestTime: {type: string, format: date-time, description: When the last restore test that included the archive finished.}
@@ -235,6 +243,16 @@ spec:
                         message: {type: string, description: Human-readable details.}
                         snapshot: {type: string, description: The EtcdSnapshot whose restore test found it. Unset if the archiver did.}
                     damaged: {type: array, maxItems: 16, description: Objects of the archive that failed verification. The windows do not rely on them., items: {type: string, description: File name of the object.}}
+                otherHistory:
+                  type: object
+                  description: >-
+                    The newest data in the destination that is stored under this cluster's name, but that the cluster neither
+                    continues nor has replaced.
+                  required: [clusterID, revision, time]
+                  properties:
+                    clusterID: {type: string, description: ID of the etcd cluster that it came from.}
+                    revision: {type: string, description: 'Its last revision, in decimal.'}
+                    time: {type: string, format: date-time, description: When it was last added to.}
                 stored:
                   type: object
                   description: Snapshots that remained after retention was last applied.

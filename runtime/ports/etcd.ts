@@ -98,12 +98,28 @@ export type EtcdMemberStatus = {
   readonly revision: bigint;
   /** etcd's messages about alarms and a missing leader. */
   readonly errors: readonly string[];
+  /** Set while the {@link WRITE_BLOCK} is raised, which `errors` omits. */
+  readonly writesBlocked?: true | undefined;
   /** Set if the client logged in and received a JWT rather than one of etcd's simple tokens. */
   readonly signsTokens?: true | undefined;
 };
 
 export type EtcdAlarmKind = 'NOSPACE' | 'CORRUPT';
 export type EtcdAlarm = { readonly memberId: MemberId; readonly alarm: EtcdAlarmKind };
+
+/**
+ * The alarm with which the operator freezes the revision of a cluster that is about to stop. etcd has no read-only mode,
+ * and NOSPACE would still let deletions through. The member ID, "closed" in ASCII, tells it from real corruption.
+ */
+export const WRITE_BLOCK: EtcdAlarm = { memberId: '636c6f736564', alarm: 'CORRUPT' };
+
+const WRITE_BLOCK_ERROR = new RegExp(`^memberID:${BigInt(`0x${WRITE_BLOCK.memberId}`)}\\s+alarm:CORRUPT`);
+
+/** Separates the {@link WRITE_BLOCK} from the other messages of a Status response. */
+export const readStatusErrors = (all: readonly string[]): Pick<EtcdMemberStatus, 'errors' | 'writesBlocked'> => {
+  const errors = all.filter((error) => !WRITE_BLOCK_ERROR.test(error));
+  return errors.length === all.length ? { errors } : { errors, writesBlocked: true };
+};
 
 export type EtcdHashKv = {
   /** An unsigned 32-bit value. Comparable only between members with the same `hashRevision` and `compactRevision`. */
@@ -242,6 +258,8 @@ export type EtcdMemberClient = {
 
   /** Requires quorum. Default deadline 2 s. */
   alarms(call?: EtcdCall): Promise<readonly EtcdAlarm[]>;
+  /** Succeeds even if the alarm is already raised. Default deadline 5 s. */
+  arm(alarm: EtcdAlarm, call?: EtcdCall): Promise<void>;
   /** Succeeds even if the alarm is not raised. Default deadline 5 s. */
   disarm(alarm: EtcdAlarm, call?: EtcdCall): Promise<void>;
 

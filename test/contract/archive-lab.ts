@@ -33,14 +33,22 @@ type Options = {
   /** The agent's entry point. Defaults to its source. */
   readonly agent?: string;
   readonly fsync?: boolean;
+  /** The address of the S3 server. Defaults to loopback. */
+  readonly host?: string;
 };
 
 export type ArchiveLab = Awaited<ReturnType<typeof openArchiveLab>>;
 
-export const openArchiveLab = async ({ version, size = 1, agent = AGENT, fsync = false }: Options) => {
+export const openArchiveLab = async ({
+  version,
+  size = 1,
+  agent = AGENT,
+  fsync = false,
+  host = '127.0.0.1',
+}: Options) => {
   await using setup = new AsyncDisposableStack();
   const bench = setup.use(await EtcdWorkbench.open());
-  const s3 = setup.use(await s3Server());
+  const s3 = setup.use(await s3Server({ host }));
   const clients = setup.adopt(createEtcdClients(), (all) => all.close());
   const connections = setup.use(new DisposableStack());
   const children = setup.adopt(new Set<ChildProcess>(), (all) => {
@@ -171,7 +179,7 @@ export const openArchiveLab = async ({ version, size = 1, agent = AGENT, fsync =
   const archive = new ArchiveStore(store, location, clusterID, keys);
   const cleanup = setup.move();
   return {
-    ...{ bench, s3, bucket, clients, cluster, members, first, archive },
+    ...{ bench, s3, bucket, clients, cluster, members, first, archive, location },
     ...{ startArchiver, fetchTo, serve, restore },
     [Symbol.asyncDispose]: () => cleanup.disposeAsync(),
   };

@@ -4,6 +4,7 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isBase } from '../../runtime/core/archive/layout.ts';
+import { WRITE_BLOCK } from '../../runtime/ports/etcd.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { openArchiveLab } from './archive-lab.ts';
 import { eventually } from './eventually.ts';
@@ -139,6 +140,51 @@ describe('the archiver', { concurrency: 3 }, () => {
     await diverged(/another history/);
     await using restored = await lab.restore({ latest: true });
     assert.equal(String((await restored.client.get('a'))?.value), 'original');
+  });
+
+  test('closes the history once writes are blocked, and its successor reopens it', async () => {
+    await using lab = await openArchiveLab({ version, size: 3 });
+    const { client, etcd3 } = lab.first;
+    const archiver = await lab.startArchiver();
+    await archiver.reaches(await client.put('a', '1'));
+    await etcd3.leaseClient.leaseGrant({ ID: 7, TTL: 2 });
+    await etcd3.kv.put({ key: Buffer.from('expiring'), lease: 7 });
+    await client.arm(WRITE_BLOCK);
+    await assert.rejects(client.put('a', '2'));
+    await assert.rejects(etcd3.delete().key('a').exec());
+    const { archive } = await archiver.until((report) => report.archive?.finalRevision);
+    await pause(3_000);
+    const { revision, errors, writesBlocked } = await client.status();
+    assert.deepEqual([String(revision), errors, writesBlocked], [archive?.finalRevision, [], true], 'no lease expires');
+    await using restored = await lab.restore({ closed: true });
+    assert.deepEqual([restored.fetched.revision, restored.fetched.closed], [archive?.finalRevision, true]);
+    await restored.client.put('a', 'the restored data has no alarm');
+
+    await archiver.stop();
+    const next = await lab.startArchiver();
+    await next.reaches(revision);
+    await assert.rejects(lab.fetchTo({ closed: true }), /ArchiveOpen/);
+    await client.disarm(WRITE_BLOCK);
+    await next.reaches(await client.put('a', '3'));
+  });
+
+  test('stays out of a history that another EtcdCluster is writing to', async () => {
+    await using lab = await openArchiveLab({ version });
+    await (await lab.startArchiver()).reaches(1);
+    const copy = await lab.startArchiver({ cluster: { ...lab.cluster, uid: 'copy' } });
+    const { archive } = await copy.until(({ problems }) => problems.some(({ reason }) => reason === 'ArchiveInUse'));
+    assert.equal(archive, undefined);
+  });
+
+  test('rejects the base snapshot of a corrupt member, and takes no other from it', async () => {
+    await using lab = await openArchiveLab({ version });
+    const { memberId } = await lab.first.client.status();
+    const archiver = await lab.startArchiver();
+    await archiver.reaches(1);
+    await archiver.stop();
+    const next = await lab.startArchiver({ cluster: { ...lab.cluster, corruptMembers: [memberId] } });
+    await next.until(({ problems }) => problems.some(({ task, reason }) => task === 'base' && reason === 'NoSource'));
+    await assert.rejects(lab.fetchTo({ latest: true }), /came from a corrupt member/);
   });
 
   test('stores the TTL of a lease that its predecessor had no time for', async () => {

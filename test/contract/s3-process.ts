@@ -33,8 +33,8 @@ export type S3Server = AsyncDisposable & {
   start(): Promise<void>;
 };
 
-const listens = async (port: number): Promise<boolean> => {
-  const socket = connect(port, '127.0.0.1');
+const listens = async (port: number, host: string): Promise<boolean> => {
+  const socket = connect(port, host);
   try {
     await once(socket, 'connect');
     return true;
@@ -45,8 +45,8 @@ const listens = async (port: number): Promise<boolean> => {
   }
 };
 
-export const waitUntilListening = async (child: ChildProcess, port: number): Promise<void> => {
-  for (let tries = 0; !(await listens(port)); tries += 1) {
+export const waitUntilListening = async (child: ChildProcess, port: number, host = '127.0.0.1'): Promise<void> => {
+  for (let tries = 0; !(await listens(port, host)); tries += 1) {
     if (tries > 1_200 || child.exitCode !== null) throw new Error(`${child.spawnfile} is not listening on ${port}`);
     await pause(50);
   }
@@ -54,7 +54,8 @@ export const waitUntilListening = async (child: ChildProcess, port: number): Pro
 
 const credentials = { accessKeyId: 'access', secretAccessKey: 'only-for-tests' };
 
-type ServerOptions = { readonly directory?: string } & (
+/** `host` is for a server that Pods have to reach. */
+type ServerOptions = { readonly directory?: string; readonly host?: string } & (
   | { readonly program?: 'versitygw'; readonly tls?: undefined }
   /** `tls` has a certificate for localhost. */
   | { readonly program: 'minio'; readonly tls?: Readonly<Record<'certificate' | 'key' | 'ca', string>> }
@@ -92,13 +93,13 @@ const startMinio = async (address: string, directory: string, tls: ServerOptions
 
 /** Defaults to versitygw, which the test cluster also runs. */
 export const s3Server = async (in_: ServerOptions = {}): Promise<S3Server> => {
-  const { program = 'versitygw', tls } = in_;
+  const { program = 'versitygw', tls, host = '127.0.0.1' } = in_;
   await ensureBuilds([builds[program]], () => undefined);
   const own = in_.directory === undefined ? await mkdtemp(join(tmpdir(), 's3-')) : undefined;
   const directory = in_.directory ?? join(own ?? '', 'data');
   await mkdir(directory, { recursive: true });
   const [port = 0] = await freePorts(1);
-  const url = tls === undefined ? `http://127.0.0.1:${port}` : `https://localhost:${port}`;
+  const url = tls === undefined ? `http://${host}:${port}` : `https://localhost:${port}`;
   const admin = new S3Client({
     endpoint: url,
     region: 'us-east-1',
@@ -109,8 +110,8 @@ export const s3Server = async (in_: ServerOptions = {}): Promise<S3Server> => {
   let child: ChildProcess | undefined;
 
   const start = async (): Promise<void> => {
-    child = await (program === 'minio' ? startMinio : startVersitygw)(`127.0.0.1:${port}`, directory, tls);
-    await waitUntilListening(child, port);
+    child = await (program === 'minio' ? startMinio : startVersitygw)(`${host}:${port}`, directory, tls);
+    await waitUntilListening(child, port, host);
     // MinIO listens before it has initialized its drive.
     await eventually(() => admin.send(new ListBucketsCommand()));
   };

@@ -13,6 +13,7 @@ import { authScenarios } from './auth-scenarios.ts';
 import { caScenarios } from './ca-scenarios.ts';
 import { assertCanary, bootstrapped } from './canary.ts';
 import { defragScenarios } from './defrag-scenarios.ts';
+import { disasterScenarios } from './disaster-scenarios.ts';
 import { earlyVolumeScenarios } from './early-volume-scenarios.ts';
 import { assertGone } from './final-state.ts';
 import { CLUSTER, type Harness, NAMESPACE } from './harness.ts';
@@ -890,6 +891,7 @@ export const scenarios: readonly Scenario[] = [
   ...recoveryScenarios,
   ...restoreScenarios,
   ...seedingScenarios,
+  ...disasterScenarios,
   ...archiveSourceScenarios,
   {
     name: 'creates and deletes nothing while the API server does not serve EtcdClusters yet',

@@ -27,6 +27,7 @@ import {
   type EtcdMembership,
   type EtcdSnapshotChunk,
   type MemberId,
+  readStatusErrors,
 } from '../../runtime/ports/etcd.ts';
 import {
   type AuthChange,
@@ -755,10 +756,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       raftTerm: cluster.term,
       isLearner: applied.members.get(memberId)?.isLearner ?? false,
       revision: applied.revision,
-      errors: [
+      ...readStatusErrors([
         ...applied.alarms.map((alarm) => `memberID:${BigInt(`0x${alarm.memberId}`)} alarm:${alarm.alarm} `),
         ...(leader === undefined ? ['etcdserver: no leader'] : []),
-      ],
+      ]),
     };
   };
 
@@ -844,6 +845,21 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       proposeAuth(change(operation, call), given, (cluster, refuse) => {
         cluster.committed = { ...cluster.committed, auth: apply(cluster.committed.auth, refuse) };
       });
+
+    const setAlarm =
+      (action: 'arm' | 'disarm'): EtcdMemberClient['arm'] =>
+      async (alarm, call) => {
+        const request = change(action, call);
+        await validateMemberId(request, alarm.memberId);
+        return perform(request, [alarm], (process, refuse) => {
+          admit(process, endpoint, { admin: true, quorum: true }, refuse);
+          const { cluster } = process.data;
+          const others = cluster.committed.alarms.filter(
+            (armed) => armed.memberId !== alarm.memberId || armed.alarm !== alarm.alarm,
+          );
+          commit(cluster, { alarms: action === 'arm' ? [...others, alarm] : others });
+        });
+      };
 
     return {
       url,
@@ -1028,18 +1044,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           return process.data.cluster.committed.alarms;
         }),
 
-      disarm: async (alarm, call) => {
-        const request = change('disarm', call);
-        await validateMemberId(request, alarm.memberId);
-        return perform(request, [alarm], (process, refuse) => {
-          admit(process, endpoint, { admin: true, quorum: true }, refuse);
-          const { cluster } = process.data;
-          const alarms = cluster.committed.alarms.filter(
-            (armed) => armed.memberId !== alarm.memberId || armed.alarm !== alarm.alarm,
-          );
-          commit(cluster, { alarms });
-        });
-      },
+      arm: setAlarm('arm'),
+      disarm: setAlarm('disarm'),
 
       hashKv: (revision, call) =>
         perform(read('hashKv', call, 30_000), [revision], (process, refuse) => {

@@ -26,6 +26,7 @@ import {
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
+import type { SearchReport } from '../../runtime/core/histories/search.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import type { StoreLocation } from '../../runtime/core/store/location.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
@@ -74,6 +75,8 @@ export type FakeKubelet = {
   pullSlowly(pattern: RegExp | undefined): void;
   /** Makes every further start of etcd in Pods with a matching name fail in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
+  /** Sets what a search of the backup destination reports, or the error with which it fails. */
+  setSearchResult(result: SearchReport | string): void;
   /** Keeps seed Pods with a matching name from completing. */
   holdSeedPods(pattern: RegExp | undefined): void;
   /** From now on, seed Pods have a sidecar with this name that never exits, as a service mesh injects it. */
@@ -151,6 +154,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let unschedulable: RegExp | undefined;
   let unbound: RegExp | undefined;
   let pulling: RegExp | undefined;
+  let searchResult: SearchReport | string = { message: 'no backups' };
   let heldSeeds: RegExp | undefined;
   let sidecar: string | undefined;
   let changes = 0;
@@ -437,18 +441,23 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       });
       return;
     }
-    const revision = restoreInto(pod, record.disk);
-    const done = revision !== undefined;
-    const message = done
-      ? JSON.stringify({
-          revision: String(revision),
-          sha256: '0'.repeat(64),
-          snapshotBytes,
-          clusterID: order?.source.archive?.clusterID ?? sourceClusterID,
-          takenAt: order?.source.archive && ARCHIVED_UNTIL,
-          ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
-        })
-      : 'no database of etcd';
+    const isSearch = pod.spec?.containers[0]?.command?.includes('search') === true;
+    const revision = isSearch ? undefined : restoreInto(pod, record.disk);
+    const done = isSearch ? typeof searchResult !== 'string' : revision !== undefined;
+    const message = isSearch
+      ? typeof searchResult === 'string'
+        ? searchResult
+        : JSON.stringify(searchResult)
+      : done
+        ? JSON.stringify({
+            revision: String(revision),
+            sha256: '0'.repeat(64),
+            snapshotBytes,
+            clusterID: order?.source.archive?.clusterID ?? sourceClusterID,
+            takenAt: order?.source.archive && ARCHIVED_UNTIL,
+            ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
+          })
+        : 'no database of etcd';
     const common = { image: '', imageID: '', ready: false, restartCount: 0 };
     const statuses: ContainerStatus[] = [
       { ...common, name: 'report', state: { terminated: { exitCode: done ? 0 : 1, message } } },
@@ -633,6 +642,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       unbound = pattern;
     },
     failStarts: (pattern, failure) => void failures.push([pattern, failure]),
+    setSearchResult: (result) => {
+      searchResult = result;
+    },
     holdSeedPods: (pattern) => {
       heldSeeds = pattern;
     },

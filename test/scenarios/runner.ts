@@ -183,6 +183,11 @@ export const describeStep = (step: Step): string => {
       return `CompleteRecovery as ${step.clusterID} at ${step.revision}`;
     case 'AbandonRecovery':
       return `AbandonRecovery ${names([...step.pods, ...step.volumes])}: ${step.why}`;
+    case 'StartSearch':
+    case 'EndSearch':
+    case 'BlockWrites':
+    case 'UnblockWrites':
+      return step.do;
     case 'BeginRestore':
       return `BeginRestore of ${step.uri} on ${step.target}`;
     case 'SeedFromSnapshot':

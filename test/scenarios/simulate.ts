@@ -1838,6 +1838,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'UseCertificate':
     case 'FetchCertificates':
       throw new Violation(`${step.do}: TLS and passwords are not simulated`);
+    case 'StartSearch':
+    case 'EndSearch':
+    case 'BlockWrites':
+    case 'UnblockWrites':
+      throw new Violation(`${step.do}: backups are not simulated`);
     default:
       return step satisfies never;
   }

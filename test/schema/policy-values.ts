@@ -127,6 +127,7 @@ export const SETTINGS: { readonly [Name in LimitName]: readonly unknown[] } = {
   allowUsers: [false],
   secrets: [['etcd-*'], []],
   storeEndpoints: [['https://s3.example']],
+  ifBackupExists: [['Restore', 'Wait'], []],
   storeIdentities: [['Secret'], ['Secret', 'ServiceAccount']],
   serviceAccounts: [['backup-*'], []],
 };

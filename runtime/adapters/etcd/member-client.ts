@@ -37,7 +37,7 @@ const DEFRAGMENT_MS = 60_000;
 const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
 
 /** Numeric enum values, because etcd3 silently sends 0 for a name that it spells differently. */
-const ALARM_ACTION = { get: 0, deactivate: 2 };
+const ALARM_ACTION = { get: 0, arm: 1, disarm: 2 };
 const ALARM = { NOSPACE: 1, CORRUPT: 2 };
 const DOWNGRADE = { validate: 0, enable: 1, cancel: 2 };
 const PERMISSION_TYPE = { Read: 0, Write: 1, ReadWrite: 2 };
@@ -118,6 +118,14 @@ export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
       mayHaveHappened: false,
     });
   };
+
+  const setAlarm =
+    (action: 'arm' | 'disarm'): EtcdMemberClient['arm'] =>
+    async ({ memberId, alarm }, call) => {
+      const operation = change(action, call);
+      const request = { action: ALARM_ACTION[action], memberID: toDecimal(operation, memberId), alarm: ALARM[alarm] };
+      return send(operation, ['Maintenance', 'Alarm'], request, () => undefined);
+    };
 
   return {
     url,
@@ -248,15 +256,8 @@ export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
           }),
       ),
 
-    disarm: async ({ memberId, alarm }, call) => {
-      const operation = change('disarm', call);
-      const request = {
-        action: ALARM_ACTION.deactivate,
-        memberID: toDecimal(operation, memberId),
-        alarm: ALARM[alarm],
-      };
-      return send(operation, ['Maintenance', 'Alarm'], request, () => undefined);
-    },
+    arm: setAlarm('arm'),
+    disarm: setAlarm('disarm'),
 
     hashKv: (revision, call) =>
       send(

@@ -4,7 +4,13 @@
  */
 import type { IMember, IPermission, IResponseHeader, IStatusResponse } from 'etcd3';
 import { plainText } from '../../../api/plain-text.ts';
-import type { EtcdMember, EtcdMemberStatus, EtcdMembership, EtcdPermission } from '../../ports/etcd.ts';
+import {
+  type EtcdMember,
+  type EtcdMemberStatus,
+  type EtcdMembership,
+  type EtcdPermission,
+  readStatusErrors,
+} from '../../ports/etcd.ts';
 import type { MessageFields } from './message-fields.ts';
 
 /** Numbers of the fields that etcd3's proto files lack. */
@@ -96,6 +102,6 @@ export const toStatus = (response: IStatusResponse, fields: MessageFields): Etcd
     raftTerm: parseNonNegative(response.raftTerm),
     isLearner: response.isLearner,
     revision: parseNonNegative(response.header.revision),
-    errors: response.errors.map((error) => plainText(error, MAX_ERROR_LENGTH)),
+    ...readStatusErrors(response.errors.map((error) => plainText(error, MAX_ERROR_LENGTH))),
   };
 };

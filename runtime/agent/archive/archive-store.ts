@@ -4,6 +4,9 @@ import {
   type ArchiveObject,
   type Base,
   isBase,
+  LINEAGE_FILE,
+  MARKER_KINDS,
+  type Marker,
   objectPath,
   parseObjectPath,
   replaces,
@@ -14,7 +17,7 @@ import type { Instant } from '../../core/cluster/fact.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import { fileNameOf, keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
 import { storeOf } from '../../core/store/stores.ts';
-import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
+import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
 import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption.ts';
 import type { SnapshotKeys } from '../snapshot-keys.ts';
 import { Unrestorable } from '../unrestorable.ts';
@@ -41,19 +44,24 @@ export type Listing = {
   readonly incomplete: readonly Base[];
   /** The names of base snapshots that failed a restore test. Their checksums may well be valid. */
   readonly rejected: readonly string[];
+  readonly markers: readonly Marker[];
+  /** When the log was last written to, by the store's clock. Undefined if there is no log. */
+  readonly logModified: Instant | undefined;
 };
 
 const REJECTED = '.rejected';
 const MAX_OBJECTS = 1_000_000;
 const MAX_CLUSTER_IDS = 1_000;
+const MAX_MARKERS = 1_000;
 /** If the store refuses deletions, replaced segments pile up. A listing omits those beyond this number. */
 const MAX_REPLACED = 10_000;
 const CONCURRENT_READS = 4;
 
 /** The location's key as a prefix. */
-const rootOf = (location: StoreLocation): string => `${(storeOf(location).key ?? '').replace(/^\/+|\/+$/g, '')}/`;
+export const rootOf = (location: StoreLocation): string =>
+  `${(storeOf(location).key ?? '').replace(/^\/+|\/+$/g, '')}/`;
 
-const collect = async (chunks: AsyncIterable<Uint8Array>): Promise<Buffer> => {
+export const collect = async (chunks: AsyncIterable<Uint8Array>): Promise<Buffer> => {
   const parts: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of chunks) {
@@ -71,15 +79,18 @@ export const listClusterIDs = async (
 ): Promise<ReadonlyMap<string, Instant>> => {
   const root = rootOf(location);
   const newest = new Map<string, Instant>();
-  for await (const { key } of store.list(root)) {
+  const recorded = new Map<string, Instant>();
+  for await (const { key, modified } of store.list(root)) {
     const [, id, path = ''] = /^([0-9a-f]{1,16})\/(.*)$/.exec(key.slice(root.length)) ?? [];
     const object = parseObjectPath(keyOfManifest(path) ?? path, 0);
-    if (id === undefined || object === undefined) continue;
-    newest.set(id, Math.max(newest.get(id) ?? 0, object.time));
+    if (id === undefined || (object === undefined && path !== LINEAGE_FILE)) continue;
+    // Copying a bucket changes the modification times, so the record's counts only if there is nothing else.
+    if (object === undefined) recorded.set(id, modified);
+    newest.set(id, Math.max(newest.get(id) ?? 0, object?.time ?? 0));
     if (newest.size > MAX_CLUSTER_IDS)
       throw new Unrestorable('ArchiveDamaged', `${store.uri(root)} has more than ${MAX_CLUSTER_IDS} cluster IDs`);
   }
-  return newest;
+  return new Map([...newest].map(([id, time]) => [id, time || (recorded.get(id) ?? 0)]));
 };
 
 export class ArchiveStore {
@@ -116,7 +127,11 @@ export class ArchiveStore {
     const manifests = new Map<string, Base>();
     let pack: Segment | undefined;
     let replaced = 0;
-    for await (const { key, sizeBytes } of this.store.list(this.prefix)) {
+    const markers: Marker[] = [];
+    let logModified: Instant | undefined;
+    for await (const stored of this.store.list(this.prefix)) {
+      const { key, sizeBytes, modified } = stored;
+      if (markers.length < MAX_MARKERS) markers.push(...this.#parseMarker(stored));
       if (key.endsWith(REJECTED) && rejected.length < MAX_OBJECTS)
         rejected.push(fileNameOf(key).slice(0, -REJECTED.length));
       const described = keyOfManifest(key);
@@ -125,6 +140,7 @@ export class ArchiveStore {
       if (isBase(object)) (described === undefined ? databases : manifests).set(object.name, object);
       else if (described === undefined) {
         if (object.kind === 'pack') pack = object;
+        logModified = Math.max(logModified ?? 0, modified);
         if (pack === undefined || !replaces(pack, object) || ++replaced <= MAX_REPLACED)
           segments.push(known?.get(object.name) ?? object);
       }
@@ -137,7 +153,23 @@ export class ArchiveStore {
       objects: [...bases.filter(isComplete), ...segments],
       incomplete: bases.filter((one) => !isComplete(one)),
       rejected,
+      markers,
+      logModified,
     };
+  }
+
+  markerKey({ kind, name }: Pick<Marker, 'kind' | 'name'>): string {
+    return `${this.prefix}${kind}/${name}`;
+  }
+
+  async listMarkers(kind: Marker['kind']): Promise<readonly Marker[]> {
+    const stored = Readable.from(this.store.list(`${this.prefix}${kind}/`)).take(MAX_MARKERS);
+    return (await stored.toArray()).flatMap((one: StoredObject) => this.#parseMarker(one));
+  }
+
+  #parseMarker({ key, sizeBytes, modified }: StoredObject): readonly Marker[] {
+    const kind = MARKER_KINDS.find((one) => key.startsWith(`${one}/`, this.prefix.length));
+    return kind === undefined ? [] : [{ kind, name: fileNameOf(key), isEmpty: sizeBytes === 0n, modified }];
   }
 
   async writeSegment(range: Omit<Segment, 'name' | 'sizeBytes'>, blocks: readonly Block[]): Promise<Segment> {

@@ -28,7 +28,7 @@ const field = (number: number, value: Buffer | bigint | number): Buffer =>
 /** A change without a value is a deletion. */
 export type Change = { key: string; value?: string; lease?: bigint };
 
-const keyValue = (revision: number, { key, value, lease }: Change): Buffer =>
+export const keyValue = (revision: number, { key, value, lease }: Change): Buffer =>
   Buffer.concat([
     field(1, Buffer.from(key)),
     ...(value === undefined
@@ -89,11 +89,14 @@ export const openArchiveFixture = async () => {
     const archive = new ArchiveStore(store, location, clusterID);
     return {
       archive,
-      addBase: async (revision: number, { fileRevision = revision, meta = {}, seconds = revision } = {}) => {
+      addBase: async (
+        revision: number,
+        { fileRevision = revision, meta = {}, seconds = revision, state = '0'.repeat(16) } = {},
+      ) => {
         writeDatabase(join(directory.path, 'base.db'), fileRevision, meta);
         const database = await readFile(join(directory.path, 'base.db'));
         const bytes = Buffer.concat([database, hash('sha256', database, 'buffer')]);
-        const base = { kind: 'base', name: baseName({ revision, time: at(seconds), state: '0'.repeat(16) }) } as const;
+        const base = { kind: 'base', name: baseName({ revision, time: at(seconds), state }) } as const;
         const manifest = manifestText({
           ...{
             format: 1,

@@ -113,6 +113,46 @@ describe('a restore from an archive', () => {
     assert.equal((await f.restore({ time: iso(3) })).clusterID, 'a1');
   });
 
+  test('refuses to merge the logs of two copies, or the log of one with the base snapshot of the other', async () => {
+    await using f = await openArchiveFixture();
+    await f.addBase(1);
+    const copy = await f.addSegment(1, 2, { records: [revisionRecord(2, [{ key: 'drill', value: 'v' }], at(9))] });
+    await f.addSegment(1, 3);
+    await assert.rejects(f.restore({ latest: true }), /ArchiveDamaged: .* two different versions of revision 2/);
+    assert.deepEqual((await f.restore({ revision: '1' })).keys, []);
+    await rm(copy.path);
+    await f.addBase(4);
+    await f.addSegment(3, 5, { records: [revisionRecord(4, [{ key: 'drill', value: 'v' }]), revisionRecord(5)] });
+    await assert.rejects(f.restore({ latest: true }), /two different versions of revision 4/);
+  });
+
+  test('reports that the users are older if it has to use an earlier base snapshot', async () => {
+    await using f = await openArchiveFixture();
+    await f.addBase(1);
+    await f.addSegment(1, 5);
+    const { path } = await f.addBase(3, { state: '1'.repeat(16) });
+    assert.equal((await f.restore({ latest: true })).warning, undefined);
+    await truncate(path, 10);
+    assert.match((await f.restore({ latest: true })).warning ?? '', /users and roles are those of 2027-01-01T00:00:01/);
+  });
+
+  test('of a closed history proves that it is complete', async () => {
+    await using f = await openArchiveFixture();
+    await f.addBase(1);
+    await f.addSegment(1, 3);
+    const last = await f.addSegment(3, 5);
+    const close = (name: string) => f.store.putBytes(f.archive.markerKey({ kind: 'closed', name }), Buffer.alloc(0));
+    await close('3');
+    await assert.rejects(f.restore({ closed: true }), /ArchiveOpen/);
+    assert.equal((await f.restore({ latest: true })).closed, undefined);
+    await close('5');
+    const { closed, keys } = await f.restore({ closed: true });
+    assert.deepEqual([closed, keys], [true, keysAt(5)]);
+    await f.store.remove(f.archive.markerKey({ kind: 'closed', name: '3' }));
+    await rm(last.path);
+    await assert.rejects(f.restore({ latest: true }), /revision 5 cannot be restored/);
+  });
+
   test('ignores segments with another encryption setting, unless it needs them', async () => {
     await using f = await openArchiveFixture();
     await f.addBase(1);

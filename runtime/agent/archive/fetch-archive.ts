@@ -4,19 +4,23 @@ import { createReadStream } from 'node:fs';
 import { appendFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ArchiveTarget } from '../../../api/archive.ts';
-import type { ArchiveObject } from '../../core/archive/layout.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { type ArchiveObject, findFinalRevision, isSegment } from '../../core/archive/layout.ts';
 import {
   type Chain,
   describeMissing,
   describeNearest,
   describeTarget,
   findChain,
+  findHead,
   findLatest,
   findMissing,
+  findReplaced,
   findWindows,
   formatTime,
   type Target,
 } from '../../core/archive/windows.ts';
+import { describeHistories, findTips } from '../../core/histories/lineage.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
@@ -24,13 +28,15 @@ import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
 import { sync } from '../copy-data.ts';
 import { clearWork, type Fetched, type FetchRequest } from '../fetch-snapshot.ts';
+import { readBackups } from '../histories/read-backups.ts';
 import type { SavedSnapshot } from '../save-snapshot.ts';
 import type { SnapshotKeys } from '../snapshot-keys.ts';
 import { Unrestorable } from '../unrestorable.ts';
-import { ArchiveStore, listClusterIDs, ObjectUnusable } from './archive-store.ts';
+import { ArchiveStore, type Listing, listClusterIDs, ObjectUnusable } from './archive-store.ts';
 import { computeHashKv } from './etcd-schema.ts';
 import { fold } from './fold.ts';
 import { withBase } from './open-base.ts';
+import { findDifference, mixedLog } from './repeated-revisions.ts';
 import { resolveTime } from './resolve-time.ts';
 
 /** How many unusable objects a restore tries to work around. */
@@ -40,10 +46,18 @@ const MAX_LISTED_IDS = 5;
 
 const unavailable = (detail: string): Unrestorable => new Unrestorable('ArchiveTargetUnavailable', detail);
 
-/** Returns undefined for `latest` if nothing is restorable. */
-const toTarget = ({ time, revision }: ArchiveTarget, objects: readonly ArchiveObject[]): Target | undefined => {
+/** Whether the target is the end of a history, as opposed to a time or revision. */
+const isEnd = ({ time, revision }: ArchiveTarget): boolean => (time ?? revision) === undefined;
+
+/** Returns undefined for the end if nothing is restorable. */
+const toTarget = ({ time, revision }: ArchiveTarget, { objects, incomplete, markers }: Listing): Target | undefined => {
   if (revision !== undefined) return { by: 'revision', value: Number(revision) };
-  if (time === undefined) return findLatest(objects);
+  if (time === undefined) {
+    const latest = findLatest(objects);
+    // These show that the end of the log is missing.
+    const reached = [findFinalRevision(markers, findHead(objects)) ?? 0, ...incomplete.map((base) => base.revision)];
+    return latest && { ...latest, value: Math.max(latest.value, ...reached) };
+  }
   if (Number.isNaN(Date.parse(time))) throw unavailable(`${time} is not a time such as 2026-12-24T09:14:00Z`);
   return { by: 'time', value: Date.parse(time) };
 };
@@ -58,10 +72,10 @@ const findCandidates = async (
 ): Promise<readonly Candidate[]> => {
   const candidates: Candidate[] = [];
   for (const [clusterID, until] of await listClusterIDs(store, location)) {
-    const { objects } = await new ArchiveStore(store, location, clusterID).list();
-    const target = toTarget(wanted, objects);
+    const listing = await new ArchiveStore(store, location, clusterID).list();
+    const target = toTarget(wanted, listing);
     const hasTarget =
-      target !== undefined && (wanted.latest === true || findChain(findWindows(objects), target) !== undefined);
+      target !== undefined && (isEnd(wanted) || findChain(findWindows(listing.objects), target) !== undefined);
     candidates.push({ clusterID, until, hasTarget });
   }
   return candidates.toSorted((a, b) => b.until - a.until);
@@ -73,22 +87,51 @@ const describeCandidates = (candidates: readonly Candidate[]): string =>
     .map(({ clusterID, until }) => `"${clusterID}" (archived until ${formatTime(until)})`)
     .join(' or ');
 
-/** Never guesses, because the newest history may be that of an empty cluster that GitOps created after a disaster. */
-const selectClusterID = async (
+/** Follows the line of restores and recoveries to its end. The history written last may be that of an empty cluster. */
+const selectTip = async (store: SnapshotStore, location: StoreLocation): Promise<string | undefined> => {
+  const { archiveURI, histories } = await readBackups(store, location, 'none');
+  const tips = findTips(histories);
+  if (tips.length > 1 || tips[0]?.hasDiverged === true) {
+    const problem = tips.length > 1 ? 'several histories' : 'a history that its cluster did not continue';
+    throw unavailable(`${archiveURI} has ${problem}: set archive.clusterID to ${describeHistories(tips, ' or ')}`);
+  }
+  return tips[0]?.clusterID;
+};
+
+const selectByTarget = async (
   store: SnapshotStore,
   location: StoreLocation,
   wanted: ArchiveTarget,
-): Promise<string> => {
+): Promise<string | undefined> => {
   const uri = store.uri(storeOf(location).key ?? '');
   const all = await findCandidates(store, location, wanted);
   const matching = all.filter(({ hasTarget }) => hasTarget);
   if (matching.length > 1)
     throw unavailable(`${uri} has several histories: set archive.clusterID to ${describeCandidates(matching)}`);
   // Without a match, the error then names the nearest targets of the newest history.
-  const [selected] = [...matching, ...all];
-  if (selected !== undefined) return selected.clusterID;
+  return [...matching, ...all][0]?.clusterID;
+};
+
+const selectClusterID = async (
+  store: SnapshotStore,
+  location: StoreLocation,
+  wanted: ArchiveTarget,
+): Promise<string> => {
+  const selected = await (isEnd(wanted) ? selectTip(store, location) : selectByTarget(store, location, wanted));
+  if (selected !== undefined) return selected;
+  const uri = store.uri(storeOf(location).key ?? '');
   throw unavailable(`${uri} contains no archive: the key or subPath must be PREFIX/NAMESPACE/CLUSTER_archive`);
 };
+
+/** What the user must know if the restore starts from an older base snapshot than it should. */
+const describeSubstitution = (
+  objects: readonly ArchiveObject[],
+  target: Target,
+  { base }: Chain,
+): string | undefined =>
+  findChain(findWindows(objects), target)?.base.state === base.state
+    ? undefined
+    : `users and roles are those of ${formatTime(base.time)} and may have changed since, because a later base snapshot is unusable`;
 
 const explainRefusal = async (
   archive: ArchiveStore,
@@ -112,6 +155,22 @@ const explainRefusal = async (
   );
   if (others.length === 0) return unavailable(refusal);
   return unavailable(`${refusal}; to restore another history, set archive.clusterID to ${describeCandidates(others)}`);
+};
+
+/** The fold reads only the packs, which may have joined the segments of two writers. */
+const assertPacksAgree = async (
+  archive: ArchiveStore,
+  { objects, markers }: Listing,
+  { segments }: Chain,
+  { by, value }: Target,
+): Promise<void> => {
+  if (markers.filter(({ kind }) => kind === 'writers').length === 1) return;
+  const needed = new Set(segments);
+  for (const [pack, pairs] of Map.groupBy(findReplaced(objects.filter(isSegment)), ([, replacing]) => replacing)) {
+    const replaced = needed.has(pack) ? pairs.map(([segment]) => segment) : [];
+    const revision = await findDifference(archive, pack, replaced);
+    if (revision !== undefined && (by === 'time' || revision <= value)) throw mixedLog(archive, revision);
+  }
 };
 
 /** Appends the digest that ends a snapshot. */
@@ -172,9 +231,15 @@ export const fetchArchive = async (
   let target: Target | undefined;
   // A pack, the segments that it replaced or an older base snapshot may stand in for an unusable object.
   for (;;) {
-    const { objects, rejected } = await archive.list();
-    // `latest` is resolved once, so that damage at the end of the log is reported instead of skipped.
-    target ??= toTarget(wanted, objects);
+    const listing = await archive.list();
+    const { objects, incomplete, rejected, markers } = listing;
+    const final = findFinalRevision(markers, findHead(objects));
+    if (wanted.closed === true && final === undefined) {
+      const detail = `${archive.uri} has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead`;
+      throw new Unrestorable('ArchiveOpen', detail);
+    }
+    // The end is resolved once, so that damage at the end of the log is reported instead of skipped.
+    target ??= toTarget(wanted, listing);
     const usable = objects.filter(({ name }) => !unusable.some(({ object }) => object.name === name));
     const chain = target && findChain(findWindows(usable), target);
     if (target === undefined || chain === undefined)
@@ -184,11 +249,17 @@ export const fetchArchive = async (
         const marker = store.uri(archive.rejectionKey(chain.base));
         throw new ObjectUnusable(
           chain.base,
-          `a base snapshot failed a restore test (to use it anyway, delete ${marker})`,
+          `a base snapshot failed a restore test or came from a corrupt member (to use it anyway, delete ${marker})`,
         );
       }
+      await assertPacksAgree(archive, listing, chain, target);
       const fetched = await buildSnapshot(archive, chain, target, { work, version });
-      return { ...fetched, ...(loginOptional === true ? { loginOptional } : {}) };
+      return {
+        ...fetched,
+        ...(loginOptional === true ? { loginOptional } : {}),
+        ...(fetched.revision === String(final) ? { closed: true } : {}),
+        ...omitUndefined({ warning: describeSubstitution([...objects, ...incomplete], target, chain) }),
+      };
     } catch (error) {
       if (!(error instanceof ObjectUnusable)) throw error;
       if (unusable.push(error) > MAX_UNUSABLE)

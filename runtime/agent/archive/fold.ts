@@ -22,7 +22,8 @@ import {
   rowRevision,
 } from './etcd-schema.ts';
 import { KeySet } from './key-set.ts';
-import type { LogRecord } from './records.ts';
+import type { LogRecord, RevisionRecord } from './records.ts';
+import { mixedLog, RepeatedRevisions } from './repeated-revisions.ts';
 
 export type FoldInput = Chain & {
   readonly archive: ArchiveStore;
@@ -47,6 +48,21 @@ export const scanDatabase = (database: BoltReader, revision: number, visit: Visi
   }
 };
 
+/** Whether the puts that the database still has of this revision are the record's. */
+const hasRevision = (database: BoltReader, { revision, events }: RevisionRecord): boolean => {
+  const puts = new Map<string, Buffer>();
+  forEachEventBackwards(events, ({ deleted, kv }) => {
+    if (!deleted) puts.set(events.toString('latin1', kv.keyStart, kv.keyEnd), events.subarray(kv.start, kv.end));
+  });
+  for (const { key, value } of database.entries(BUCKETS.key, 'descending')) {
+    if (rowRevision(key) < revision) break;
+    if (rowRevision(key) > revision || isTombstone(key)) continue;
+    const { keyStart, keyEnd } = parseKeyValue(value);
+    if (puts.get(value.toString('latin1', keyStart, keyEnd))?.equals(value) !== true) return false;
+  }
+  return true;
+};
+
 type Scanned = {
   /** When the target revision was archived. */
   readonly time: Instant;
@@ -68,10 +84,13 @@ export const scanChain = async (input: FoldInput, visit: VisitRow): Promise<Scan
   const ttls = new Map<bigint, number>();
   let { time } = base;
   let next = revision;
+  const repeated = new RepeatedRevisions(segments);
   const visitRecord = (record: LogRecord): void => {
     if (record.type === 'lease' && !ttls.has(record.id)) ttls.set(record.id, record.ttl);
-    // Overlapping segments repeat revisions.
-    if (record.type !== 'revision' || record.revision !== next || next === base.revision) return;
+    if (record.type !== 'revision' || record.revision > revision) return;
+    if (!repeated.agree(record) || (record.revision === base.revision && !hasRevision(database, record)))
+      throw mixedLog(archive, record.revision);
+    if (record.revision !== next || next === base.revision) return;
     if (next === revision) time = record.time;
     const { events } = record;
     forEachEventBackwards(events, ({ deleted, kv }, index) => {

@@ -6,9 +6,10 @@ import { describe, test } from 'node:test';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { firstRevision, inLogOrder, lastRevision } from '../../core/archive/layout.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
-import { at, keysAt, openArchiveFixture, revisionRecord } from '../archive/archive.fixture.ts';
+import { at, keysAt, mark, openArchiveFixture, revisionRecord } from '../archive/archive.fixture.ts';
 import { listClusterIDs } from '../archive/archive-store.ts';
 import { Catalog } from './catalog.ts';
+import { createHeartbeatTask } from './heartbeat.ts';
 import { LogWriter } from './log-writer.ts';
 import { createMaintenanceTask } from './maintenance.ts';
 
@@ -25,6 +26,7 @@ const open = async () => {
     catalog,
     setTime: (to: number) => (seconds = to),
     writer: new LogWriter(catalog, clock, 1),
+    heartbeat: createHeartbeatTask({ request, catalog, log: () => undefined }),
     maintain: createMaintenanceTask({
       request,
       catalog,
@@ -116,6 +118,34 @@ describe("the archiver's maintenance", () => {
     assert.deepEqual((await f.contents()).match(/pack \d-\d/g), ['pack 1-3', 'pack 4-6']);
   });
 
+  test('keeps a segment that differs from the pack that would replace it', async () => {
+    await using f = await open();
+    await f.addSegment(1, 4, { pack: true });
+    await f.addSegment(1, 2, { records: [revisionRecord(2, [{ key: 'drill', value: 'v' }])] });
+    await f.maintain();
+    assert.equal(await f.contents(), 'base 1-1, segment 1-2, pack 1-4');
+    await assert.rejects(f.restore({ latest: true }), /two different versions of revision 2/);
+  });
+
+  test('deletes nothing because of a clock that jumps ahead', async () => {
+    await using f = await open();
+    await f.addSegment(1, 4, { pack: true });
+    await f.addBase(5);
+    await f.addSegment(4, 9, { pack: true });
+    await f.addBase(9, { seconds: f.setTime(1_000_000) });
+    await f.maintain();
+    assert.equal(await f.contents(), 'base 1-1, pack 1-4, pack 4-9, base 5-5, base 9-9');
+  });
+
+  test('notices within a heartbeat that the store was emptied', async () => {
+    await using f = await open();
+    await f.addSegment(1, 4);
+    await f.catalog.refresh();
+    for (const object of f.catalog.all) await f.archive.remove(object);
+    await f.heartbeat();
+    assert.deepEqual(f.catalog.all, []);
+  });
+
   test('keeps restores from using a base snapshot that failed a restore test', async () => {
     await using f = await open();
     await f.catalog.refresh();
@@ -138,8 +168,11 @@ describe("the archiver's maintenance", () => {
       return [...(await listClusterIDs(f.store, f.location)).keys()];
     };
     assert.deepEqual(await idsAfterMaintenance(900), ['a1', 'b2', 'c3']);
+    assert.deepEqual(await idsAfterMaintenance(20_000), ['a1', 'b2', 'c3'], 'an outage counts only in part');
+    await f.addSegment(9, 9, { pack: true, records: [mark(9, 19_000)] });
+    await f.addSegment(9, 9, { pack: true, records: [mark(9, 19_500)] });
     assert.deepEqual(await idsAfterMaintenance(20_000), ['a1', 'c3']);
-    assert.equal(await f.contents(), 'pack 4-9, base 5-5');
+    assert.equal(await f.contents(), 'pack 4-9, base 5-5, pack 9-9, pack 9-9');
     assert.deepEqual((await f.archive.list()).incomplete, []);
   });
 });

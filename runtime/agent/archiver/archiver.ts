@@ -1,6 +1,6 @@
 /**
- * The archiver of one cluster. It has no state outside the store and needs no lock: a revision is the same whoever
- * stores it, so two archivers only produce overlapping segments.
+ * The archiver of one cluster. It has no state outside the store. Two archivers of one EtcdCluster store the same
+ * revisions and merely overlap, whereas that of a copy is kept out by the {@link Claim}.
  */
 
 import { MAX_REPORTED } from '../../../api/archive.ts';
@@ -13,8 +13,11 @@ import { ArchiveStore } from '../archive/archive-store.ts';
 import type { SnapshotKeys } from '../snapshot-keys.ts';
 import { createBaseTask } from './bases.ts';
 import { Catalog } from './catalog.ts';
+import { Claim, RENEW_MS } from './claim.ts';
+import { Closing } from './closing.ts';
 import { type ArchiverContext, attempt, type Log, Problems, repeat } from './context.ts';
 import { Follower } from './follower.ts';
+import { createHeartbeatTask } from './heartbeat.ts';
 import { LogWriter } from './log-writer.ts';
 import { createMaintenanceTask } from './maintenance.ts';
 import { type MemberAccess, Members } from './members.ts';
@@ -31,21 +34,25 @@ export type ArchiverTools = MemberAccess & {
 
 export type Archiver = {
   report(): ArchiverReport;
-  /** Resolves after the signal was aborted and the buffered log has been stored, or the store has refused it. */
+  /**
+   * Resolves after the signal was aborted and the buffered log has been stored, or the store has refused it. Rejects if
+   * another EtcdCluster has taken the history over.
+   */
   readonly stopped: Promise<void>;
 };
 
 const UPLOAD_RETRY_MS = { min: 250, max: 5_000 };
 const BASE_CHECK_MS = [1_000, 300_000] as const;
+const CLOSE_CHECK_MS = [1_000, 5_000] as const;
 const MAINTENANCE_INTERVAL_MS = 600_000;
 
 const pauseAfterStoreError = ({ clock, problems, signal }: ArchiverContext): Promise<void> =>
   sleep(clock, problems.backoffMs('upload', UPLOAD_RETRY_MS.min, UPLOAD_RETRY_MS.max), signal);
 
 /** Uploads at once after a quiet period, and otherwise once per flush interval. */
-const uploadContinuously = async (ctx: ArchiverContext, writer: LogWriter): Promise<void> => {
+const uploadContinuously = async (ctx: ArchiverContext, writer: LogWriter, claim: Claim): Promise<void> => {
   const { clock, request, signal } = ctx;
-  const upload = (): Promise<boolean> => attempt(ctx, 'upload', () => writer.upload());
+  const upload = (): Promise<boolean> => attempt(ctx, 'upload', () => claim.ensure().then(() => writer.upload()));
   signal.addEventListener('abort', () => writer.onPending());
   let dueAt = 0;
   while (!signal.aborted) {
@@ -69,6 +76,7 @@ const uploadContinuously = async (ctx: ArchiverContext, writer: LogWriter): Prom
 const describeArchive = (
   { catalog, clock }: ArchiverContext,
   { archivedUntil }: LogWriter,
+  { finalRevision }: Closing,
 ): NonNullable<ArchiverReport['archive']> => {
   const { usable, damaged } = catalog.summary();
   const all = [...usable, ...damaged];
@@ -77,6 +85,7 @@ const describeArchive = (
   const windows = findWindows(usable.filter((one) => lastRevision(one) <= (head ?? 0)));
   return {
     ...(head === undefined ? {} : { archivedRevision: String(head) }),
+    ...(finalRevision === undefined ? {} : { finalRevision: String(finalRevision) }),
     ...(archivedUntil === undefined
       ? {}
       : { archivedUntil: formatTime(archivedUntil), lagMs: Math.max(0, clock.now() - archivedUntil) }),
@@ -91,9 +100,11 @@ const describeArchive = (
 };
 
 export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): Archiver => {
-  const { clock, log, signal } = tools;
-  const { clusterID } = request.cluster;
+  const { clock, log } = tools;
+  const { clusterID, uid } = request.cluster;
   const archive = new ArchiveStore(tools.store, request.location, clusterID);
+  const claim = new Claim(archive, uid, clock);
+  const signal = AbortSignal.any([tools.signal, claim.lost]);
   const catalog = new Catalog(archive, request.damaged);
   const members = new Members(request, tools);
   const ctx: ArchiverContext = {
@@ -106,12 +117,15 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
     log,
     signal,
   };
+  const closing = new Closing(ctx);
   let writer: LogWriter | undefined;
 
   const run = async (): Promise<void> => {
     let resumed: ResumeState | undefined;
     const open = async (): Promise<void> => {
       archive.keys = await tools.readKeys();
+      await claim.acquire();
+      await closing.reopen();
       await catalog.refresh();
       resumed = await readResumeState(ctx);
     };
@@ -121,27 +135,36 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
     writer = new LogWriter(catalog, clock, findHead(catalog.all) ?? 0);
     const follower = new Follower(ctx, writer, resumed);
     const takeBaseIfDue = createBaseTask(ctx);
+    const checkStore = createHeartbeatTask(ctx);
+    const maintain = createMaintenanceTask(ctx);
     const maintenanceMs = Math.min(MAINTENANCE_INTERVAL_MS, request.keepForMs / 6);
     await Promise.all([
       follower.run(),
-      uploadContinuously(ctx, writer),
+      uploadContinuously(ctx, writer, claim),
+      repeat(ctx, 'heartbeat', [RENEW_MS, RENEW_MS], async () => {
+        // An archiver with nothing to write lets its claim expire, so that it keeps no other out.
+        if (closing.finalRevision === undefined && !follower.hasDiverged) await claim.renew();
+        await checkStore();
+      }),
+      repeat(ctx, 'close', CLOSE_CHECK_MS, () => closing.check(follower.isFollowing)),
       repeat(ctx, 'base', BASE_CHECK_MS, async () => {
         archive.keys = await tools.readKeys();
         // The snapshot of another history would be folded with this log into data that never existed.
-        if (follower.isFollowing) await takeBaseIfDue();
+        if (follower.isFollowing && claim.isValid) await takeBaseIfDue();
       }),
       // The first round waits, so that it does not compete with catching up.
       sleep(clock, maintenanceMs / 10, signal).then(() =>
-        repeat(ctx, 'maintenance', [maintenanceMs, maintenanceMs], createMaintenanceTask(ctx)),
+        repeat(ctx, 'maintenance', [maintenanceMs, maintenanceMs], () => claim.ensure().then(maintain)),
       ),
     ]);
+    claim.lost.throwIfAborted();
   };
 
   return {
     report: () => ({
       clusterID,
       problems: ctx.problems.list(),
-      ...(writer === undefined ? {} : { archive: describeArchive(ctx, writer) }),
+      ...(writer === undefined ? {} : { archive: describeArchive(ctx, writer, closing) }),
     }),
     stopped: run().finally(() => members.close()),
   };

@@ -82,6 +82,10 @@ export class Follower {
     return this.#isFollowing;
   }
 
+  get hasDiverged(): boolean {
+    return this.#hasDiverged;
+  }
+
   async run(): Promise<void> {
     const { clock, problems, signal } = this.#ctx;
     while (!signal.aborted) {

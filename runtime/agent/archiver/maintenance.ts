@@ -1,12 +1,14 @@
 /** Merges small segments into packs, and deletes what no restore needs any more. It can be interrupted at any point. */
 import { Readable } from 'node:stream';
 import { inLogOrder, isBase, isSegment, type Segment } from '../../core/archive/layout.ts';
-import { planPacks, selectExpired } from '../../core/archive/maintenance.ts';
+import { findHorizon, planPacks, selectExpired } from '../../core/archive/maintenance.ts';
 import { findReplaced, findWindows } from '../../core/archive/windows.ts';
 import { ManifestUnreadable } from '../../core/store/manifest.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { ArchiveStore, isUnreadable, listClusterIDs, ObjectUnusable } from '../archive/archive-store.ts';
 import { BLOCK_BYTES, type Block, compressBlock, decompressBlock } from '../archive/records.ts';
+import { findDifference } from '../archive/repeated-revisions.ts';
+import { lineageKey } from '../histories/lineage-file.ts';
 import { readManifest } from '../take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 
@@ -41,14 +43,14 @@ const mergeBlocks = (blocks: readonly Block[]): readonly Block[] => {
  */
 const deleteFormerHistories = async ({ catalog, request, clock, log }: Context): Promise<void> => {
   const { store, location, clusterID } = catalog.archive;
-  const horizon = clock.now() - request.keepForMs;
+  const horizon = findHorizon({ ...catalog.partition(), now: clock.now(), keepForMs: request.keepForMs });
   // Counting from the start of this history allows a restore to be taken back even after a long outage.
   const [oldest] = findWindows(catalog.partition().usable);
   if (oldest === undefined || oldest.from.time > horizon) return;
   for (const [id, until] of await listClusterIDs(store, location)) {
     if (id === clusterID || until > horizon) continue;
     const former = new ArchiveStore(store, location, id);
-    const { objects, incomplete } = await former.list();
+    const { objects, incomplete, markers } = await former.list();
     const bases = [...incomplete, ...objects.filter(isBase).toSorted(inLogOrder)];
     const newest = bases.at(-1);
     if (newest === undefined) continue;
@@ -58,6 +60,7 @@ const deleteFormerHistories = async ({ catalog, request, clock, log }: Context):
     });
     if (manifest?.clusterUID !== request.cluster.uid) continue;
     await store.removeUnfinished(former.prefix, horizon);
+    for (const key of [...markers.map((one) => former.markerKey(one)), lineageKey(former)]) await store.remove(key);
     // The newest manifest goes last, because it shows who owns the rest.
     for (const object of [...objects.filter(isSegment), ...bases]) await former.remove(object);
     log('deleted an expired history', { uri: former.uri });
@@ -70,6 +73,8 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
   const { archive } = catalog;
   /** Segments that are left as they are, for example because they were stored before encryption was enabled. */
   const unreadable = new Set<string>();
+  /** The segments that this process has merged into a pack. */
+  const packed = new Set<string>();
 
   const tryRead = async (segment: Segment): Promise<readonly Block[] | undefined> => {
     signal.throwIfAborted();
@@ -92,6 +97,18 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
     const time = Math.max(...segments.map((one) => one.time));
     const range = { ...first, kind: 'pack', last: final.last, time } as const;
     catalog.add(await archive.writeSegment(range, mergeBlocks(contents.flat())));
+    for (const { name } of segments) packed.add(name);
+  };
+
+  /** A pack replaces all segments in its range. Those of another archiver that differ from it stay, as evidence. */
+  const canReplace = async (pack: Segment, segments: readonly Segment[]): Promise<boolean> => {
+    if ((await tryRead(pack)) === undefined) return false;
+    const others = segments.filter(({ name }) => !packed.delete(name));
+    const revision = await findDifference(archive, pack, others);
+    if (revision === undefined) return true;
+    log('a pack differs from a segment that it replaces', { pack: pack.name, revision });
+    for (const segment of others) catalog.markDamaged(segment);
+    return false;
   };
 
   const listReadable = (): readonly Segment[] =>
@@ -111,8 +128,9 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
       for (const object of selectExpired({ ...catalog.partition(), now: clock.now(), keepForMs: request.keepForMs }))
         await catalog.remove(object);
       for (const [pack, pairs] of replaced) {
-        if (!catalog.has(pack) || (await tryRead(pack)) === undefined) continue;
-        await Readable.from(pairs.map(([segment]) => segment)).forEach(catalog.remove.bind(catalog), CONCURRENT);
+        const segments = pairs.map(([segment]) => segment);
+        if (catalog.has(pack) && (await canReplace(pack, segments)))
+          await Readable.from(segments).forEach(catalog.remove.bind(catalog), CONCURRENT);
       }
       for (const base of incomplete) if (base.time < abandoned) await archive.remove(base);
       await archive.store.removeUnfinished(archive.prefix, abandoned);

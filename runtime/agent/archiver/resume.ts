@@ -17,7 +17,7 @@ const RECENT_SEGMENTS = 3;
 
 /** It is specific to the EtcdCluster, so that a copy with the same cluster ID cannot stop the original's archiver. */
 export const divergenceMarker = ({ catalog, request }: ArchiverContext): string =>
-  `${catalog.archive.prefix}diverged/${request.cluster.uid}`;
+  catalog.archive.markerKey({ kind: 'diverged', name: request.cluster.uid });
 
 export const readResumeState = async (ctx: ArchiverContext): Promise<ResumeState> => {
   const { archive, all } = ctx.catalog;

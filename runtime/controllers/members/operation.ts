@@ -22,6 +22,8 @@ import {
 } from '../writes.ts';
 import { clearRequestAnnotation } from './repair-budget.ts';
 
+const MAX_CORRUPT_MEMBERS = 8;
+
 const buildOperationStatus = ({ ctx, observed }: StepContext, s: ClusterState, step: BeginOperation): QuorumChange => ({
   ...step.records,
   operation: {
@@ -35,6 +37,9 @@ const buildOperationStatus = ({ ctx, observed }: StepContext, s: ClusterState, s
     ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? ctx.generateToken() } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
+  ...(step.cause === 'DataDiffers' && step.memberID !== undefined
+    ? { corruptMembers: [...new Set(s.quorum?.status.corruptMembers).add(step.memberID)].slice(-MAX_CORRUPT_MEMBERS) }
+    : {}),
 });
 
 export const beginOperation = async (stepCtx: StepContext, step: BeginOperation): Promise<Outcome> => {

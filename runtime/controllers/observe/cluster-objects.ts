@@ -32,6 +32,7 @@ export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterNa
     generation: metadata.generation ?? 0,
     deleting: metadata.deletionTimestamp !== undefined,
     controllerUID: controllerUID(quorum),
+    ...(metadata.annotations?.[ANNOTATIONS.closeArchive] === undefined ? {} : { closeRequested: true }),
     spec,
     status: status ?? {},
   };

@@ -71,6 +71,7 @@ export const mustReadEtcdCluster = ({
   return (
     quorum === undefined ||
     quorum.status.restoring !== undefined ||
+    quorum.closeRequested === true ||
     restores.some(isUnfinished) ||
     (quorum.status.bootstrap === undefined && quorum.status.clusterID === undefined) ||
     quorum.status.bootstrap?.abandoned !== undefined ||

@@ -31,6 +31,7 @@ import { observedAuth, servingVoters } from './passwords.ts';
 import { observePlaces } from './places.ts';
 import { observedPod } from './pods.ts';
 import { observeRetainedVolumes } from './retained.ts';
+import { observeSearchPod } from './search-pod.ts';
 import { observeUnknownMembers } from './unknown-members.ts';
 import { observeUnlabelled } from './unlabelled.ts';
 import { observedVolume } from './volumes.ts';
@@ -147,7 +148,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...omitUndefined({ oldMembers, oldPods, oldOperators: operators }),
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
-    ...omitUndefined({ archive }),
+    ...omitUndefined({ archive, searchPod: await observeSearchPod(ctx, cluster, quorum, signal) }),
     timeouts: ctx.nodeTimeouts,
     agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
-import { bootstrapSource, REVISION_BUMP } from '../../core/restore/seeding.ts';
+import { bootstrapSource } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import {
   DELETION_REQUESTED,
@@ -26,14 +26,14 @@ export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRest
       step: 'filling',
       since: new Date(stepCtx.observed.now).toISOString(),
       incarnation: stepCtx.ctx.generateToken(),
-      recovery: { source: step.uri, clusterID: '', revision: '0' },
+      recovery: { source: step.uri, clusterID: '', revision: '0', bump: String(step.bump) },
     },
   });
   return DONE;
 };
 
 export const seedFromSnapshot = (stepCtx: StepContext, step: StepOf<'SeedFromSnapshot'>): Promise<Outcome> =>
-  seed(stepCtx, { ...step, source: bootstrapSource(step.location), bump: REVISION_BUMP });
+  seed(stepCtx, { ...step, source: bootstrapSource(step.location) });
 
 export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'AdvanceRestore'>): Promise<Outcome> => {
   const operation = stepCtx.decision.clusterState.quorum?.status.operation;
@@ -46,7 +46,8 @@ export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'Advance
         ...operation.recovery,
         revision: String(step.revision),
         snapshot: step.snapshot,
-        ...omitUndefined({ takenAt: step.takenAt }),
+        sizeBytes: step.sizeBytes,
+        ...omitUndefined({ takenAt: step.takenAt, closed: step.closed }),
       },
     },
   });
@@ -63,7 +64,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
   if (member !== undefined) {
     await reserveSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
-  const { source, revision, snapshot, takenAt } = operation.recovery;
+  const { source, revision, snapshot, takenAt, sizeBytes, closed } = operation.recovery;
   await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
@@ -72,7 +73,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
       uri: source,
       revisionBefore: revision,
       revisionAfter: String(step.revision),
-      ...omitUndefined({ sha256: snapshot, time: takenAt }),
+      ...omitUndefined({ sha256: snapshot, time: takenAt, sizeBytes, closed }),
     },
   });
   return DONE;

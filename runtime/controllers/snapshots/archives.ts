@@ -118,7 +118,7 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
   const { location, flushIntervalMs, keepForMs, disabled } = settings;
   if (disabled !== undefined) return { pods: 'none', condition: disabled };
   const observed = observedCluster(ctx, namespace, name);
-  if (observed === undefined || observed.deleting || observed.paused) {
+  if (observed === undefined || observed.deleting || observed.paused || observed.closeRequested) {
     // The members accept writes until they have stopped.
     return { pods: caches.pods.byIndex(clusterKey(cluster)).length > 0 ? 'keep' : 'none' };
   }
@@ -131,7 +131,7 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
   }
   if (agentImage === undefined) return { pods: 'keep', condition: { status: 'False', ...agentImageUnknown } };
   const request = {
-    cluster: { namespace, name, uid, clusterID },
+    cluster: { namespace, name, uid, clusterID, ...observed.ancestry },
     endpoints: [`${access.caSecret === undefined ? 'http' : 'https'}://${clientAddress(name, namespace, status)}`],
     location,
     flushIntervalMs,
@@ -231,7 +231,10 @@ const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<Re
   const snapshots = ctx.caches.snapshots
     .byIndex(clusterKey(cluster))
     .filter((one) => one.status?.proof?.archive !== undefined && isSameArchive(one, schedule));
-  const status = withTests(withReport(memory.status ?? before, memory.heard?.archiver, now), snapshots);
+  const status = withTests(
+    withReport(memory.status ?? before, memory.heard?.archiver, now, scope.settings.keepForMs),
+    snapshots,
+  );
   memory.status = status;
 
   const desired = desiredArchiver(scope, status);

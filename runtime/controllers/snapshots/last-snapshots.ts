@@ -4,6 +4,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { isArchiving } from '../../core/histories/closing.ts';
 import {
   type LastSnapshotObserved,
   type LastSnapshotStep,
@@ -13,8 +14,9 @@ import {
   rejectedEvent,
 } from '../../core/snapshots/last-snapshot.ts';
 import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
+import { findOwnArchive } from '../../core/store/sources.ts';
 import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
+import { type Cache, type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';
 import {
   BLOCKED_RECHECK_MS,
@@ -48,6 +50,18 @@ const stateOf = (cluster: ObservedCluster | undefined): LastSnapshotObserved['me
   return cluster.clusterID === undefined ? 'unformed' : 'formed';
 };
 
+const observeOpenArchive = (
+  { caches }: LastSnapshotContext,
+  cluster: ClusterName,
+): LastSnapshotObserved['openArchive'] => {
+  const quorum = caches.quorums.get(cluster.namespace, cluster.name);
+  const { status } = findOwnArchive(caches.schedules.byIndex(clusterKey(cluster))) ?? {};
+  const isOpen = status?.finalRevision === undefined && isArchiving(status, quorum?.status?.clusterID);
+  if (status === undefined || !isOpen || quorum?.spec.suspend === true) return undefined;
+  const requested = quorum?.metadata.annotations?.[ANNOTATIONS.closeArchive];
+  return { uri: status.uri, closeRequestedAt: requested === undefined ? undefined : Date.parse(requested) };
+};
+
 const observeEtcdCluster = async (
   ctx: LastSnapshotContext,
   etcdCluster: Stored<EtcdCluster>,
@@ -75,6 +89,7 @@ const observeEtcdCluster = async (
     destination: schedule?.spec.destination,
     losesData: members.length === 0 ? undefined : members.some(({ spec }) => losesData(spec.storage)),
     members: stateOf(cluster),
+    openArchive: observeOpenArchive(ctx, { namespace, name }),
     snapshot:
       snapshot === undefined
         ? undefined
@@ -159,6 +174,12 @@ export const reconcileLastSnapshot = async (
       }
       emitEvent();
       return CONFLICT_RETRY_MS;
+    case 'CloseArchive': {
+      const annotations = { [ANNOTATIONS.closeArchive]: new Date(ctx.clock.now()).toISOString() };
+      const ref = { resource: resources.etcdquorums, namespace, name };
+      await tryWrite(ctx.kube.mergePatch(ref, { metadata: { annotations } }, { signal, fieldManager: FIELD_MANAGER }));
+      return CONFLICT_RETRY_MS;
+    }
     case 'Hold':
     case 'Release': {
       const others = finalizers.filter((one) => one !== LAST_SNAPSHOT_FINALIZER);

@@ -11,6 +11,7 @@ import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
+import { suspendField } from '../../core/snapshots/archive-settings.ts';
 import { describeNewGaps } from '../../core/snapshots/archive-status.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
@@ -78,6 +79,8 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
             ? 'silent'
             : 'serves',
     clusterID: cluster?.clusterID,
+    corruptMembers: cluster?.ancestry?.corruptMembers,
+    suspendField: suspendField(schedule),
     snapshots: snapshots.filter((one) => originalOf(one) === undefined).map(scheduled),
     copies: snapshots.filter((one) => originalOf(one) !== undefined).map(scheduled),
     removed: snapshots.flatMap((one) => one.status?.retention?.removed ?? []),
@@ -111,6 +114,12 @@ const updateScheduleStatus = async (
       message: now.message ?? '',
       action: 'Schedule',
     });
+    // Whoever has just applied the EtcdCluster looks at its Events, not at the schedule's.
+    const owner =
+      now.reason === 'BackupExists' ? ownerReferences.find(({ kind }) => kind === 'EtcdCluster') : undefined;
+    if (owner === undefined) continue;
+    const event = { type: 'Warning', reason: 'BackupExists', message: now.message ?? '', action: 'Schedule' } as const;
+    ctx.recordEvent({ kind: owner.kind, name: owner.name, namespace, uid: owner.uid }, { ...event, essential: true });
   }
 };
 

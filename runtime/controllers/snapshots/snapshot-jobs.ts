@@ -234,7 +234,7 @@ export const CONFLICT_RETRY_MS = 200;
  * Returns false if the write failed because the object was changed or deleted in the meantime, in which case the caller
  * requeues.
  */
-export const tryWrite = async (write: Promise<void>): Promise<boolean> => {
+export const tryWrite = async (write: Promise<unknown>): Promise<boolean> => {
   try {
     await write;
     return true;

@@ -3,10 +3,12 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
+import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
+import { ancestryOf } from '../../core/histories/ancestry.ts';
+import { readOtherHistory } from '../../core/snapshots/archive-reports.ts';
 import { recordedResult } from '../../core/snapshots/recorded-result.ts';
 import {
   AGENT_PORT,
@@ -72,6 +74,8 @@ export const observedCluster = (
     clusterID: quorum.status?.clusterID,
     paused: quorum.spec.replicas === 0,
     deleting: quorum.metadata.deletionTimestamp !== undefined,
+    closeRequested: quorum.metadata.annotations?.[ANNOTATIONS.closeArchive] !== undefined,
+    ancestry: ancestryOf(quorum.status),
     sources: serving.length === 0 && oldMembers.length > 0 ? snapshotFrom : serving,
     access: {
       ...(tls?.client === undefined ? {} : { caSecret: inUseSecretName(name, 'server') }),
@@ -101,6 +105,7 @@ export const parseReport = (
         key: report.key,
         manifest: parseManifest(JSON.stringify(report.manifest)),
         ...(typeof report.retention === 'object' && report.retention !== null ? { retention: report.retention } : {}),
+        ...omitUndefined({ otherHistory: readOtherHistory(report.otherHistory) }),
       };
     }
     return { done: false, reason: String(report.reason ?? 'Unknown'), message: String(report.message ?? '') };
@@ -201,7 +206,9 @@ const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): P
   const name = metadata.labels?.[SCHEDULE_LABEL];
   if (name === undefined) return {};
   const schedule = ctx.caches.schedules.get(metadata.namespace ?? '', name);
-  return schedule === undefined ? {} : { schedule: { name, retention: schedule.spec.retention } };
+  if (schedule === undefined) return {};
+  const { retention, ifExists } = schedule.spec;
+  return { schedule: { name, retention, ...omitUndefined({ ifExists }) } };
 };
 
 /**
@@ -250,6 +257,7 @@ export const reconcileSnapshot = async (
     sources: step.sources,
     clusterID: step.clusterID,
     clusterUID: step.clusterUID,
+    ancestry: observed.cluster?.ancestry,
     access: step.access,
     ...scheduleOf(ctx, snapshot),
     agentImage: observed.agentImage ?? '',

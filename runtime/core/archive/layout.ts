@@ -72,6 +72,29 @@ export const parseObjectPath = (path: string, sizeBytes: number): ArchiveObject 
   return { name: segmentName(segment), sizeBytes, ...segment };
 };
 
+/** The directories of a history's markers, whose names and modification times are all that they say. */
+export const MARKER_KINDS = ['writers', 'diverged', 'closed'] as const;
+
+export type Marker = {
+  readonly kind: (typeof MARKER_KINDS)[number];
+  /** The UID of an EtcdCluster, or the final revision. */
+  readonly name: string;
+  readonly isEmpty: boolean;
+  /** By the store's clock, so that markers can be compared whichever node wrote them. */
+  readonly modified: Instant;
+};
+
+export const LINEAGE_FILE = 'lineage.json';
+
+/** How long an archiver must have been silent before it counts as gone. That is more than one heartbeat of the log. */
+export const SILENCE_MS = 75_000;
+
+/** The revision at which a history was closed, unless its log has continued since. */
+export const findFinalRevision = (markers: readonly Marker[], head: number | undefined): number | undefined =>
+  markers
+    .flatMap(({ kind, name }) => (kind === 'closed' && /^\d{1,15}$/.test(name) ? [Number(name)] : []))
+    .find((revision) => revision >= (head ?? 0));
+
 export const isBase = (object: ArchiveObject): object is Base => object.kind === 'base';
 export const isSegment = (object: ArchiveObject): object is Segment => object.kind !== 'base';
 

@@ -50,7 +50,7 @@ describe('maintenance of an archive', () => {
 
   test('retention deletes what precedes the base snapshot at the start of the window', () => {
     const old = [base(1, 10), segment(1, 4, { time: 15 })];
-    const needed = [segment(4, 8, { time: 25 }), base(5, 20), base(8, 40)];
+    const needed = [segment(4, 8, { time: 25 }), base(5, 20), base(8, 40), segment(8, 8, { time: 80 })];
     const expired = (now: number) => selectExpired({ usable: [...needed, ...old], damaged: [], now, keepForMs: 100 });
     assert.deepEqual([expired(119), expired(120)], [[], old]);
   });

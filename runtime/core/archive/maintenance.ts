@@ -79,16 +79,35 @@ const findSurplusBases = (bases: readonly Base[]): readonly Base[] =>
     group.slice(FIRST_BASES_PER_HOUR, -1),
   );
 
+/** The log gets an object at least every maintenance round while the archiver runs. */
+const MAX_QUIET_MS = HOUR_MS;
+
+/**
+ * The time up to which the archive may be deleted. Long intervals without any object count only in part, because they
+ * are either an outage or a jump of the clock, and a single wrong reading must not expire everything.
+ */
+export const findHorizon = ({ now, keepForMs, usable }: ArchiveState): Instant => {
+  let [time, leftMs] = [now, keepForMs];
+  for (const object of usable.toSorted(inLogOrder).reverse()) {
+    const quietMs = Math.min(time - object.time, MAX_QUIET_MS, keepForMs / 2);
+    if (quietMs >= leftMs) break;
+    if (quietMs > 0) [time, leftMs] = [object.time, leftMs - quietMs];
+  }
+  return time - leftMs;
+};
+
 /**
  * The objects that no restore within `keepForMs` needs: mainly those before the newest base snapshot that is at least
  * that old. Base snapshots come first, so that an interrupted deletion leaves none whose log is missing.
  */
-export const selectExpired = ({ now, keepForMs, usable, damaged }: ArchiveState): readonly ArchiveObject[] => {
+export const selectExpired = (state: ArchiveState): readonly ArchiveObject[] => {
+  const { usable, damaged } = state;
+  const horizon = findHorizon(state);
   const windows = findWindows(usable);
   const surplus = new Set<ArchiveObject>(windows.flatMap(({ bases }) => findSurplusBases(bases)));
   const kept = windows.flatMap(({ bases }) => bases).filter((base) => !surplus.has(base));
   // Stop at the first recent one, in case a later snapshot was taken on a node whose clock was behind.
-  const recent = kept.findIndex(({ time }) => time > now - keepForMs);
+  const recent = kept.findIndex(({ time }) => time > horizon);
   const oldest = recent < 0 ? kept.at(-1) : kept[recent - 1];
   // The end of the log tells a restarted archiver where to continue.
   const head = usable

@@ -107,6 +107,14 @@ export type ObservedSeed = {
   readonly failedAt?: Instant;
 };
 
+/** The Pod that reads the backup destination before bootstrap. */
+export type ObservedSearchPod = ObservedSeed & {
+  readonly name: string;
+  readonly uid: string;
+  readonly isNodeLost: boolean;
+  readonly finishedAt: Instant | undefined;
+};
+
 export type WrittenEntries = { readonly written: number; readonly lastAt: Instant };
 
 export type ObservedPod = {
@@ -279,6 +287,8 @@ export type ObservedQuorum = {
   readonly generation: number;
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
+  /** Whether the EtcdCluster's finalizer is waiting for the archive to be closed. */
+  readonly closeRequested?: boolean;
   readonly spec: EtcdQuorumSpec;
   readonly status: EtcdQuorumStatus;
 };
@@ -415,6 +425,8 @@ export type RestoreSource =
       readonly uri: string;
       /** The checksum that the stored bytes must have, if the EtcdSnapshot records one. */
       readonly sha256?: string | undefined;
+      /** The part of its revision that is known to come from earlier restores. Adding it again would double it. */
+      readonly earlierBumps?: bigint;
     }
   | {
       readonly is: 'unknown';
@@ -515,6 +527,8 @@ export type Observed = {
   readonly snapshots?: readonly KnownSnapshot[] | undefined;
   /** The prefixes under which this cluster's schedules store snapshots. Only gathered when there is no quorum. */
   readonly backups?: readonly StoreLocation[] | undefined;
+  /** Only read before the bootstrap of a cluster that has to search its backups. */
+  readonly searchPod?: Fact<ObservedSearchPod | undefined> | undefined;
   /** Absent if the cluster has no continuous backup. */
   readonly archive?: OwnArchive | undefined;
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */

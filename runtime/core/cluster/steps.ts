@@ -6,6 +6,7 @@
 
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
@@ -93,6 +94,7 @@ export type VerifiedData = {
   readonly etcdVersion: string | undefined;
   readonly clusterID: string | undefined;
   readonly hash: string | undefined;
+  readonly warning?: string;
 };
 
 export type OperationKind =
@@ -362,6 +364,7 @@ export type Step =
       readonly sourceClusterID?: string;
       /** Set once etcd has verified data from an archive. */
       readonly archive?: true;
+      readonly warning?: string;
     }
   /**
    * Writes the volume and Pod names to the EtcdMember, then creates the new volume and the seed Pod that fills it. The
@@ -397,7 +400,28 @@ export type Step =
       readonly volumes: readonly ObjectName[];
     }
   /** One status write with a resourceVersion precondition, before anything is created. Generates the first token. */
-  | { readonly do: 'BeginRestore'; readonly target: string; readonly uri: string }
+  | { readonly do: 'BeginRestore'; readonly target: string; readonly uri: string; readonly bump: bigint }
+  /** Creates the Pod that reads the backup destination, with the settings of this member. */
+  | {
+      readonly do: 'StartSearch';
+      readonly member: ObjectName;
+      readonly location: StoreLocation;
+      readonly createdFrom: string;
+      readonly options: {
+        readonly ifExists?: 'Restore' | 'Wait' | 'Ignore';
+        readonly source?: string;
+        readonly replaces?: string;
+      };
+    }
+  /** Deletes that Pod, and records its result if it has one. */
+  | {
+      readonly do: 'EndSearch';
+      readonly pod: ObjectName;
+      readonly result?: Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'at'>;
+    }
+  /** Makes etcd reject all writes so that the archive at `uri` can be closed, and then records the time. */
+  | { readonly do: 'BlockWrites'; readonly reason: Reason; readonly uri: string }
+  | { readonly do: 'UnblockWrites' }
   /** Like `Seed`, but from a stored snapshot into the first volume of a new cluster. */
   | {
       readonly do: 'SeedFromSnapshot';
@@ -406,9 +430,18 @@ export type Step =
       readonly location: StoreLocation;
       /** The initial-cluster-token of the new cluster. */
       readonly clusterToken: string;
+      readonly bump: bigint;
     }
   /** One status write: the snapshot was fetched, verified and restored. */
-  | { readonly do: 'AdvanceRestore'; readonly revision: bigint; readonly snapshot: string; readonly takenAt?: string }
+  | {
+      readonly do: 'AdvanceRestore';
+      readonly revision: bigint;
+      readonly snapshot: string;
+      readonly sizeBytes: number;
+      readonly takenAt?: string;
+      readonly closed?: boolean;
+      readonly warning?: string;
+    }
   /** One status write: the cluster ID and the restored revision. */
   | { readonly do: 'CompleteRestore'; readonly clusterID: string; readonly revision: bigint }
   /** Deletes the objects that the restore created, Pods first, and clears its record once they are gone. */
@@ -544,6 +577,8 @@ export type Step =
       readonly clusterUID: string;
       readonly members: readonly string[];
       readonly deletedAt: Instant;
+      /** Set if the spec has a source to bootstrap from. */
+      readonly skipsRestore?: true;
     }
   /** Reassigns the retained volumes to their members and clears `status.returning`. */
   | { readonly do: 'TakeBack'; readonly volumes: readonly ObjectName[] }

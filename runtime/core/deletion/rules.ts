@@ -46,7 +46,14 @@ const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): 
   const isReplaced = slot.volume !== undefined && slot.volume.uid !== uid && slot.volume.clusterID === clusterID;
   return isReplaced || clusterID === undefined || memberID === undefined
     ? undefined
-    : { clusterID, memberID, version, peerTls: tls?.peer !== undefined, deletedAt: s.observed.now };
+    : {
+        clusterID,
+        memberID,
+        version,
+        peerTls: tls?.peer !== undefined,
+        deletedAt: s.observed.now,
+        source: slot.member.status.bootstrapSource ?? '',
+      };
 };
 
 /** How the volume outlives the cluster. Undefined if it is deleted with it. */

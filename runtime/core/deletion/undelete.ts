@@ -14,6 +14,7 @@ import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
+import { bootstrapSourceURI } from '../store/sources.ts';
 
 /** Maximum requeue delay while waiting for volumes to expire, since the user may change the expiry time. */
 const MAX_EXPIRY_RECHECK_MS = 3_600_000;
@@ -80,6 +81,15 @@ export const resumeRefusal = (
         `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(cluster)}`;
 };
 
+/** Deleting a cluster and applying it with a new source is how other operators restore, so it must not look as if it had worked. */
+const skippedRestore = ({ quorum, clusterID, observed }: Recorded, { of }: MemberVolume): string | undefined => {
+  const source = bootstrapSourceURI(quorum.spec);
+  return clusterID !== undefined || source === undefined || (of.source ?? source) === source
+    ? undefined
+    : `spec.bootstrap.restore would not be used, because the volumes of a deleted EtcdCluster ${observed.cluster} were retained. ` +
+        `Remove it to resume from them, and then use kubectl etcd restore. Or delete the old data: ${discardCommand(observed.cluster)}`;
+};
+
 const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | undefined => {
   const [first] = volumes;
   const { etcdCluster, cluster } = s.observed;
@@ -92,7 +102,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
     return wait('Returning', 'waiting for the Pods of the deleted cluster to terminate', RETRY_MS);
   }
-  const message = resumeRefusal(cluster, s.quorum.spec, volumes);
+  const message = resumeRefusal(cluster, s.quorum.spec, volumes) ?? skippedRestore(s, first);
   if (message !== undefined) return { do: 'AskHuman', reason: 'ReturnRefused', message };
   return {
     do: 'BeginReturn',
@@ -100,6 +110,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     clusterUID: etcdCluster.value.uid,
     members: volumes.map(({ member }) => member).toSorted(),
     deletedAt: first.of.deletedAt,
+    ...(s.clusterID === undefined && s.quorum.spec.restore !== undefined ? { skipsRestore: true } : {}),
   };
 };
 

@@ -241,7 +241,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     stored === undefined ? restartOnceFenced(recovery) : restartOnNodeLoss(s, recovery),
   );
   if ('do' in next) return next;
-  const { revision, sha256: snapshot, takenAt, sourceClusterID } = next;
+  const { revision, sha256: snapshot, takenAt, sourceClusterID, warning } = next;
   const rejection = stored === undefined ? undefined : rejectIfSurvivorIsNewer(s, recovery, revision);
   if (rejection !== undefined) return rejection;
   return {
@@ -249,7 +249,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     to: stored === undefined ? 'starting' : 'fencing',
     revision,
     snapshot,
-    ...(stored === undefined ? {} : omitUndefined({ takenAt, sourceClusterID })),
+    ...(stored === undefined ? {} : omitUndefined({ takenAt, sourceClusterID, warning })),
     ...(stored?.location.archive === undefined ? {} : { archive: true }),
   };
 };

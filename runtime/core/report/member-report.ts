@@ -28,6 +28,7 @@ import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
 import { currentDifference, describeDifference } from '../repair/hash-verdicts.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
+import { bootstrapSourceURI } from '../store/sources.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned.ts';
 
@@ -467,6 +468,9 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
       ? slot.memberID
       : undefined;
   const clusterID = s.clusterID !== undefined && slot.identity.is === 'proven' ? s.clusterID : before.clusterID;
+  // The EtcdQuorum is gone, or is that of a reapplied EtcdCluster, by the time that the volume is retained.
+  const bootstrapSource =
+    s.quorum === undefined || member.deleting ? before.bootstrapSource : bootstrapSourceURI(s.quorum.spec);
   const next: EtcdMemberStatus = {
     phase: reported.phase,
     ...omitUndefined({ incarnation }),
@@ -476,7 +480,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
-    ...omitUndefined({ readyDetails: reported.details, dataDifference }),
+    ...omitUndefined({ readyDetails: reported.details, dataDifference, bootstrapSource }),
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },

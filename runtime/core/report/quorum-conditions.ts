@@ -154,10 +154,32 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
   return history === undefined ? undefined : { reason: 'HistoryGrowing', message: history };
 };
 
+/** The reasons of a new cluster that is only waiting for its search of the backups, or for other objects. */
+const UNBLOCKED_START: readonly Reason[] = ['Bootstrapping', 'Restoring', 'Creating', 'Paused', 'BootstrapRestarted'];
+
+/** The failures of an initial restore that no retry overcomes. */
+const STALLED_START: readonly Reason[] = [
+  'AuthCredentialsRejected',
+  'AuthRequiredNotConfigured',
+  'ArchiveDamaged',
+  'SnapshotDamaged',
+  'SnapshotFormatUnsupported',
+  'SnapshotHashMissing',
+  'SnapshotKeyMissing',
+  'SnapshotKeyUnusable',
+  'SnapshotNotEncrypted',
+  'SnapshotNotOpened',
+  'SnapshotTooNew',
+  'VolumeFull',
+];
+
 /** Why the initial restore of a new cluster is not progressing. No member exists yet that could report it. */
-const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
+const failingRestore = ({ s, decision: { about, step } }: StatusInput): Cause | undefined => {
   const { operation, conditions = [] } = s.quorum?.status ?? {};
-  if (operation?.kind !== 'Restore') return undefined;
+  if (operation?.kind !== 'Restore') {
+    const isBlocked = about === 'RestoreAtStart' && 'message' in step && !UNBLOCKED_START.includes(step.reason);
+    return isBlocked ? step : undefined;
+  }
   const began = Date.parse(operation.since);
   if (s.observed.now - began < RESTORE_GRACE_MS) return undefined;
   const waitsForNode = allPods(s).some((pod) => mayGetNewNode(s, pod));
@@ -182,8 +204,12 @@ const degraded = (state: State): ConditionValue => {
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member reports a problem' };
 };
 
-const stalled = ({ s, decision: { about, step }, phase, problems, membershipChange }: State): ConditionValue => {
+const stalled = (state: State): ConditionValue => {
+  const { s, decision, phase, problems, membershipChange } = state;
+  const { about, step } = decision;
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
+  const failing = failingRestore(state);
+  if (failing !== undefined && STALLED_START.includes(failing.reason)) return { ...failing, status: 'True' };
   // A rejected expansion is retried, so the rule that asks for space is not reached.
   const full = step.do === 'GrowVolumes' && isListed(s) ? spaceExhausted.evaluate(s) : undefined;
   if (full?.do === 'AskHuman') return { ...full, status: 'True' };

@@ -76,6 +76,8 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       learners: listMemberNames(s, true) ?? before.learners,
       bootstrap: before.bootstrap,
       restored: before.restored,
+      backupSearch: before.backupSearch,
+      writesBlockedAt: before.writesBlockedAt,
       takingOver: currentRecord(s),
       returning: before.returning,
       restoring: before.restoring,
@@ -87,7 +89,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     }),
     // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
     ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
-    ...omitUndefined({ recovered: before.recovered, repairs: before.repairs }),
+    ...omitUndefined({ recovered: before.recovered, repairs: before.repairs, corruptMembers: before.corruptMembers }),
     decision: {
       at: new Date(s.observed.now).toISOString(),
       rule,

@@ -115,9 +115,9 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
       };
     case 'BeginReturn':
       return {
-        type: 'Normal',
+        type: step.skipsRestore === true ? 'Warning' : 'Normal',
         reason: 'Returning',
-        message: `an EtcdCluster with this name was deleted at ${new Date(step.deletedAt).toISOString()}, and its volumes were retained: resuming members ${step.members.join(', ')} with their data`,
+        message: `an EtcdCluster with this name was deleted at ${new Date(step.deletedAt).toISOString()}, and its volumes were retained: resuming members ${step.members.join(', ')} with their data${step.skipsRestore === true ? '; spec.bootstrap.restore is not used, so run kubectl etcd restore if you want its data' : ''}`,
       };
     case 'Adopt':
       return {
@@ -192,9 +192,9 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
     case 'AdvanceRecovery':
       if (step.archive !== undefined) {
         return {
-          type: 'Normal',
+          type: step.warning === undefined ? 'Normal' : 'Warning',
           reason: 'Recovering',
-          message: `the archived data was restored alongside the lost cluster (${describePoint(step.revision ?? '?', step.takenAt)}) and verified`,
+          message: `the archived data was restored alongside the lost cluster (${describePoint(step.revision ?? '?', step.takenAt)}) and verified${adviceClause(step.warning)}`,
         };
       }
       return step.to === 'fencing'
@@ -230,15 +230,36 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         reason: 'NodeLost',
         message: `${step.why}: retrying the restore on another node; the cluster keeps serving its current data`,
       };
+    case 'EndSearch':
+      // The conditions report a result that blocks the bootstrap, which may be repeated for days.
+      return step.result === undefined || step.result.reason !== undefined
+        ? undefined
+        : {
+            type: step.result.source?.clusterID === undefined ? 'Normal' : 'Warning',
+            reason: 'Bootstrapping',
+            message: step.result.message,
+          };
+    case 'AdvanceRestore':
+      return {
+        type: step.warning === undefined ? 'Normal' : 'Warning',
+        reason: 'Restoring',
+        message: `restored ${describePoint(step.revision, step.takenAt)}${step.closed === true ? ', at which the archive was closed, so no write was lost' : ''}${adviceClause(step.warning)}`,
+      };
+    case 'BlockWrites':
+      return {
+        type: 'Normal',
+        reason: step.reason,
+        message: `blocking writes, so that ${step.uri} can be closed at the final revision`,
+      };
     case 'AbandonRestore':
       return step.done
         ? undefined
         : { type: 'Warning', reason: 'Restoring', message: `restarting the restore: ${step.why}` };
     case 'RecordVerified':
       return {
-        type: 'Normal',
+        type: step.verified.warning === undefined ? 'Normal' : 'Warning',
         reason: 'RestoreVerifying',
-        message: `the ${verifiedNoun(step.verified)} is valid: ${describeVerified(step.verified)}, SHA-256 ${step.verified.sha256}`,
+        message: `the ${verifiedNoun(step.verified)} is valid: ${describeVerified(step.verified)}, SHA-256 ${step.verified.sha256}${adviceClause(step.verified.warning)}`,
       };
     case 'BeginCutOver':
       return {

@@ -48,6 +48,7 @@ const PERMANENT_FAILURES: readonly Reason[] = [
   'SnapshotNotEncrypted',
   'ArchiveTargetUnavailable',
   'ArchiveDamaged',
+  'ArchiveOpen',
   'AuthCredentialsRejected',
   'AuthRequiredNotConfigured',
   'VolumeFull',
@@ -106,8 +107,11 @@ const highestKnownRevision = (s: ClusterState): bigint =>
   );
 
 /** The archive is ahead of the members if their volumes were rolled back, and clients have seen those revisions too. */
-const chooseBump = (s: ClusterState): bigint =>
-  revisionBump(maxRevision([highestKnownRevision(s), ...archivedRevisions(s.observed.archive, s.clusterID)]), 0n);
+const chooseBump = (s: ClusterState, source: RestoreSource | undefined): bigint =>
+  revisionBump(
+    maxRevision([highestKnownRevision(s), ...archivedRevisions(s.observed.archive, s.clusterID)]),
+    (source?.is === 'known' ? source.earlierBumps : undefined) ?? 0n,
+  );
 
 type Failure = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
 
@@ -287,7 +291,7 @@ const begin = (s: Listed): Step | undefined => {
     target: slot.member.name,
     uri: restore.source.uri,
     clusterID: s.clusterID,
-    bump: chooseBump(s),
+    bump: chooseBump(s, restore.source),
   };
 };
 
@@ -295,12 +299,12 @@ const begin = (s: Listed): Step | undefined => {
  * Prepares the snapshot again on another node. Losing the first volume is harmless, because the snapshot is still in
  * the store.
  */
-const retryOnAnotherNode = (s: ClusterState, { target }: Restoring) =>
+const retryOnAnotherNode = (s: ClusterState, { target, restoreUID }: Restoring) =>
   restartAfterNodeLoss(s, (why) => ({
     do: 'PrepareElsewhere',
     target,
     why,
-    bump: chooseBump(s),
+    bump: chooseBump(s, s.observed.restores?.find(({ uid }) => uid === restoreUID)?.source),
   }));
 
 /** Whether the prepared volume is on an unavailable node, in which case the cluster must not be stopped for it. */
@@ -359,7 +363,7 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
       sha256: next.sha256,
       sizeBytes: next.snapshotBytes,
       ...next.opened,
-      ...omitUndefined({ time }),
+      ...omitUndefined({ time, warning: next.warning }),
     },
   };
 };

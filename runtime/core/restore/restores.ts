@@ -8,9 +8,21 @@ import type { Observed, ObservedRestore, RestoreSource } from '../cluster/observ
 import type { ClusterState } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import { knownSnapshot } from '../store/known-snapshots.ts';
-import { type OwnArchive, readSource, sourceURI } from '../store/sources.ts';
+import type { StoreLocation } from '../store/location.ts';
+import { historyInURI, isRevision, type OwnArchive, readSource, sourceURI } from '../store/sources.ts';
+import { REVISION_BUMP } from './seeding.ts';
 
 export type Restoring = EtcdQuorumRestoring;
+
+const earlierBumps = (revision: bigint): { readonly earlierBumps?: bigint } =>
+  revision < REVISION_BUMP ? {} : { earlierBumps: revision - (revision % REVISION_BUMP) };
+
+/** The lowest revision that a target in an archive can resolve to, or 0 if that is unknown. */
+const lowestRevision = (location: StoreLocation, own: OwnArchive | undefined): bigint => {
+  const isOwn = own?.status !== undefined && historyInURI(sourceURI(location), own.location) === own.status.clusterID;
+  const revision = location.archive?.revision ?? (isOwn ? own.status?.windows?.[0]?.fromRevision : undefined);
+  return isRevision(revision) ? BigInt(revision) : 0n;
+};
 
 /** The location of the snapshot or archive that an EtcdRestore refers to, or why it is unknown. */
 export const resolveSource = (
@@ -23,7 +35,7 @@ export const resolveSource = (
     const location = readSource(source, clusterID, archive);
     return location.kind === 'unclear'
       ? { is: 'unknown', reason: 'RestoreRefused', why: `spec.source ${location.why}`, never: true }
-      : { is: 'known', location, uri: sourceURI(location) };
+      : { is: 'known', location, uri: sourceURI(location), ...earlierBumps(lowestRevision(location, archive)) };
   }
   const unknown = (why: string, never: boolean): RestoreSource => ({
     is: 'unknown',
@@ -35,9 +47,15 @@ export const resolveSource = (
   if (snapshot.status?.phase === 'Failed') return unknown('has failed, so there is nothing to restore', true);
   const found = knownSnapshot(snapshot);
   if (found === undefined) return unknown('is not complete yet', false);
-  const { location, uri, sha256 } = found;
+  const { location, uri, sha256, revision } = found;
   // The EtcdRestore may name a different key Secret, because the one that encrypted the snapshot may be gone.
-  return { is: 'known', location: encryption === undefined ? location : { ...location, encryption }, uri, sha256 };
+  return {
+    is: 'known',
+    location: encryption === undefined ? location : { ...location, encryption },
+    uri,
+    sha256,
+    ...earlierBumps(revision),
+  };
 };
 
 /** The source of an EtcdRestore that a backup tool has recreated. It keeps the planner from starting that restore. */

@@ -3,6 +3,7 @@
  * starts, and the others join as learners and replicate from it. If every volume were seeded, a partially restored
  * member could vote with different data under the same cluster ID, which etcd would not detect.
  */
+import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
@@ -15,11 +16,17 @@ import { allPods, allVolumes, checkMemberSpecs } from '../pods/member-predicates
 import { isTerminatingOnUnavailableNode } from '../repair/lost-nodes.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { sourceURI } from '../store/sources.ts';
-import { readLocation } from '../store/stores.ts';
+import { currentSearch, initialBump, initialSource } from './initial-source.ts';
 import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
 import { isAboveSeenRevisions, REVISION_BUMP, restoreRecord, seedPodName } from './seeding.ts';
 
-type Restore = { readonly slot: Slot; readonly incarnation: string; readonly step: string; readonly revision: bigint };
+type Restore = {
+  readonly slot: Slot;
+  readonly incarnation: string;
+  readonly step: string;
+  readonly revision: bigint;
+  readonly bump: bigint;
+};
 
 const readRestore = (s: ClusterState): Restore | undefined => {
   const { operation } = s.quorum?.status ?? {};
@@ -30,13 +37,14 @@ const readRestore = (s: ClusterState): Restore | undefined => {
     incarnation: operation.incarnation,
     step: operation.step,
     revision: BigInt(operation.recovery.revision),
+    bump: BigInt(operation.recovery.bump ?? REVISION_BUMP),
   };
 };
 
 const usesVolume = ({ name }: ObservedPod, volume: string): boolean =>
   name === volume || name === seedPodNameFor(volume);
 
-const begin = (s: ClusterState, location: StoreLocation): Step => {
+const begin = (s: Unbootstrapped, location: StoreLocation): Step => {
   const { etcdCluster, namespaceTerminating } = s.observed;
   const attempt = s.quorum?.status.bootstrap;
   if (attempt !== undefined && attempt.abandoned === undefined) {
@@ -70,7 +78,8 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
   if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
   const slot = s.slots.find(({ member }) => !member.deleting);
   if (slot === undefined) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
-  return checkMemberSpecs([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: sourceURI(location) };
+  const bump = initialBump(s.quorum);
+  return checkMemberSpecs([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: sourceURI(location), bump };
 };
 
 /** Deletes the Pods, then the volumes, and finally the record that identifies them as belonging to this restore. */
@@ -81,23 +90,29 @@ const abandon = ({ slot: { member }, step }: Restore, why: string): Step => {
     : { do: 'AbandonRestore', why, pods, volumes, done };
 };
 
-const seedMessages = ({ slot: { member } }: Restore, location: StoreLocation): SeedMessages => ({
+const seedMessages = (s: Unbootstrapped, { slot: { member } }: Restore, location: StoreLocation): SeedMessages => ({
   reason: 'Restoring',
   filling: `restoring ${sourceURI(location)} to the volume of ${member.name}`,
   starting: `${member.name} is starting with the restored data`,
   failing:
-    'if the source is wrong, correct spec.bootstrap.restore.source, which can be changed until the cluster has bootstrapped',
+    currentSearch(s.quorum)?.source === undefined
+      ? 'if the source is wrong, correct spec.bootstrap.restore.source, which can be changed until the cluster has bootstrapped'
+      : 'this is the newest backup in spec.backup.destination; to start from other data, set spec.bootstrap.restore',
 });
 
 /** Describes a spec change since the restore started that blocks or invalidates it. */
 const describeSpecChange = (
-  s: ClusterState,
-  { slot, incarnation, step }: Restore,
+  s: Unbootstrapped,
+  { slot, incarnation, step, bump }: Restore,
   location: StoreLocation,
 ): string | undefined => {
   const { member } = slot;
-  if (s.quorum?.status.operation?.recovery?.source !== sourceURI(location))
+  const search = currentSearch(s.quorum);
+  const isOtherSource = s.quorum.status.operation?.recovery?.source !== sourceURI(location);
+  if (isOtherSource && search?.source === undefined)
     return `the spec now names another ${location.archive === undefined ? 'snapshot' : 'archive or target'}`;
+  if (isOtherSource || (search?.bump !== undefined && bump !== BigInt(search.bump)))
+    return 'the contents of the backup destination have changed';
   if (isVolumeOutdated(slot)) return `the storage spec of ${member.name} has changed`;
   const filling = member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
   const { problem, createdFrom } = filling?.seed ?? {};
@@ -119,34 +134,43 @@ const recreateOutdatedPod = ({ slot: { member, pod } }: Restore): Step | undefin
 const restartOnNodeLoss = (s: ClusterState, restore: Restore) =>
   restartAfterNodeLoss(s, (why) => abandon(restore, why));
 
-const filling = (s: ClusterState, restore: Restore, location: StoreLocation): Step => {
-  const { slot, incarnation } = restore;
-  const clusterToken = `${s.quorum?.controllerUID ?? s.quorum?.uid ?? ''}-${incarnation}`;
+const clusterToken = ({ quorum }: Unbootstrapped, { incarnation }: Restore): string =>
+  `${quorum.controllerUID ?? quorum.uid}-${incarnation}`;
+
+const filling = (s: Unbootstrapped, restore: Restore, location: StoreLocation): Step => {
+  const { slot, incarnation, bump } = restore;
   const createSeedPod: Step = {
     do: 'SeedFromSnapshot',
     member: named(slot.member),
     incarnation,
     location,
-    clusterToken,
+    clusterToken: clusterToken(s, restore),
+    bump,
   };
-  const next = awaitSeed(s, restore, seedMessages(restore, location), createSeedPod, restartOnNodeLoss(s, restore));
+  const next = awaitSeed(s, restore, seedMessages(s, restore, location), createSeedPod, restartOnNodeLoss(s, restore));
   if ('do' in next) return next;
   const takenAt = location.archive === undefined ? undefined : next.takenAt;
-  return { do: 'AdvanceRestore', revision: next.revision, snapshot: next.sha256, ...omitUndefined({ takenAt }) };
+  const { revision, sha256: snapshot, snapshotBytes: sizeBytes, closed, warning } = next;
+  return { do: 'AdvanceRestore', revision, snapshot, sizeBytes, ...omitUndefined({ takenAt, closed, warning }) };
 };
 
-const startRestoredMember = (s: ClusterState, restore: Restore, location: StoreLocation): Step => {
-  const { slot, revision } = restore;
+const startRestoredMember = (s: Unbootstrapped, restore: Restore, location: StoreLocation): Step => {
+  const { slot, revision, bump } = restore;
+  const { derivedQuota, options } = slot.member.spec;
+  const { sizeBytes = 0 } = s.quorum.status.operation?.recovery ?? {};
+  if (derivedQuota === true && !fitsQuota(sizeBytes, options?.quotaBackendBytes ?? 0))
+    return wait('Restoring', 'waiting for Crossplane to remove the default quota, which the data exceeds', RETRY_MS);
   const again = recreateOutdatedPod(restore);
   if (again !== undefined) return again;
   const lost = abandon(restore, `the volume of ${slot.member.name} was lost`);
-  const next = awaitStart(s, restore, seedMessages(restore, location), lost, restartOnNodeLoss(s, restore));
+  const fill = { location, sha256: undefined, clusterToken: clusterToken(s, restore), bump };
+  const next = awaitStart(s, restore, seedMessages(s, restore, location), lost, restartOnNodeLoss(s, restore), fill);
   if ('do' in next) return next;
-  if (!isAboveSeenRevisions(revision, { answered: next.revision, bump: REVISION_BUMP })) {
+  if (!isAboveSeenRevisions(revision, { answered: next.revision, bump })) {
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
-      message: `${slot.pod?.name} reports revision ${next.revision}, but clients may have seen revisions up to ${revision}, and restored data starts at ${REVISION_BUMP}: keep the Pods and volumes, and report this as a bug`,
+      message: `${slot.pod?.name} reports revision ${next.revision}, but clients may have seen revisions up to ${revision}, and restored data starts at ${bump}: keep the Pods and volumes, and report this as a bug`,
     };
   }
   return { do: 'CompleteRestore', clusterID: next.clusterId, revision: next.revision };
@@ -155,12 +179,10 @@ const startRestoredMember = (s: ClusterState, restore: Restore, location: StoreL
 export const formFromSnapshot: Rule<Unbootstrapped> = {
   about: 'RestoreAtStart',
   evaluate: (s) => {
-    const { quorum } = s;
-    const source = quorum.spec.restore?.source;
-    const { operation } = quorum.status;
+    const { operation } = s.quorum.status;
     const isBegun = operation?.kind === 'Restore';
-    if (source === undefined && !isBegun) return undefined;
-    const location = source === undefined ? undefined : readLocation(source);
+    const location = initialSource(s);
+    if (location === undefined && !isBegun) return undefined;
     if (location?.kind === 'unclear') {
       const message = `spec.bootstrap.restore.source ${location.why}: correct it to start the restore`;
       return { do: 'AskHuman', reason: 'RestoreRefused', message };
@@ -182,7 +204,13 @@ export const formFromSnapshot: Rule<Unbootstrapped> = {
     if (other !== undefined) return abandon(restore, `${other.name} does not belong to this restore`);
     const foreign = describeForeignObjects(s);
     if (foreign !== undefined) return abandon(restore, foreign);
-    if (location === undefined) return abandon(restore, 'the spec no longer names a snapshot');
+    if (location === undefined) {
+      const isSearched = s.quorum.status.backupSearch !== undefined;
+      return abandon(
+        restore,
+        isSearched ? 'the backups have to be searched again' : 'the spec no longer names a snapshot',
+      );
+    }
     const change = describeSpecChange(s, restore, location);
     if (change !== undefined) return abandon(restore, change);
     return restore.step === 'filling' ? filling(s, restore, location) : startRestoredMember(s, restore, location);

@@ -20,6 +20,7 @@ const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
   SnapshotNotOpened: 'SnapshotNotOpened',
   ArchiveTargetUnavailable: 'ArchiveTargetUnavailable',
   ArchiveDamaged: 'ArchiveDamaged',
+  ArchiveOpen: 'ArchiveOpen',
   AuthCredentialsRejected: 'AuthCredentialsRejected',
   AuthRequiredNotConfigured: 'AuthRequiredNotConfigured',
   VolumeTooSmall: 'VolumeFull',
@@ -39,6 +40,9 @@ export const SEED_FAILURES: readonly Reason[] = [
 const PREFIX = /^\S+ ended with \d+: ([A-Za-z]+): /;
 
 const parsePrefix = (message: string): string | undefined => PREFIX.exec(message)?.[1];
+
+/** Drops the name and exit code of the step, for a Pod that has only one. */
+export const withoutStep = (message: string): string => message.replace(/^\S+ ended with \d+: /, '');
 
 /** Drops the step and prefix if they only repeat the reason that is shown next to the message. */
 export const withoutRepeatedReason = (message: string): string =>

@@ -409,6 +409,10 @@ export type SeedReport = {
   readonly takenAt?: string;
   /** The cluster that a stored snapshot was taken from, according to its manifest. */
   readonly sourceClusterID?: string;
+  /** Set if the archive was closed at this revision. */
+  readonly closed?: true;
+  /** How the data may differ from what was requested. */
+  readonly warning?: string;
   /** What etcd found in the data, if it was opened. */
   readonly opened?:
     | {
@@ -431,10 +435,8 @@ export const parseSeedReport = (message: string): SeedReport | undefined => {
     return undefined;
   }
   if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const { revision, sha256, snapshotBytes, takenAt, keys, version, clusterID, hash } = parsed as Record<
-    string,
-    unknown
-  >;
+  const { revision, sha256, snapshotBytes, takenAt, keys, version, clusterID, hash, closed, warning } =
+    parsed as Record<string, unknown>;
   const opened =
     typeof keys === 'string' && /^\d{1,19}$/.test(keys)
       ? { keys: BigInt(keys), etcdVersion: textOf(version), clusterID: textOf(clusterID), hash: textOf(hash) }
@@ -449,7 +451,8 @@ export const parseSeedReport = (message: string): SeedReport | undefined => {
         sha256,
         snapshotBytes,
         ...(typeof takenAt === 'string' ? { takenAt } : {}),
-        ...omitUndefined({ sourceClusterID: textOf(clusterID), opened }),
+        ...(closed === true ? { closed } : {}),
+        ...omitUndefined({ sourceClusterID: textOf(clusterID), opened, warning: textOf(warning)?.slice(0, 300) }),
       }
     : undefined;
 };

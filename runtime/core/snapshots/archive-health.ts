@@ -1,6 +1,7 @@
 /** What continuous backup contributes to the BackupHealthy condition. */
 import type { ArchiveStatus } from '../../../api/archive.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { SILENCE_MS } from '../archive/layout.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ArchiverProblem, ArchiverReport } from '../store/archive.ts';
@@ -33,6 +34,8 @@ const ACTIONS: Record<ArchiverProblem['task'], string> = {
   upload: 'write to the store',
   base: 'store a base snapshot',
   maintenance: 'merge segments or delete old data',
+  heartbeat: 'check the archive or record its history',
+  close: 'close or reopen the archive',
 };
 
 const describe = (problem: ArchiverProblem | undefined): string | undefined =>
@@ -71,7 +74,11 @@ const lagCondition = (input: ArchiveHealthInput): ConditionValue | undefined => 
 /** Returns undefined only if the archive was observed to be up to date and restorable. */
 export const archiverCondition = (input: ArchiveHealthInput): ConditionValue | undefined => {
   const { now, status, report, rejection } = input;
-  const diverged = report?.problems.find(({ reason }) => reason === 'ArchiveDiverged');
+  // The claim of a deleted EtcdCluster, whose volumes this one has resumed from, expires by itself.
+  const diverged = report?.problems.find(
+    ({ reason, forMs }) =>
+      reason === 'ArchiveDiverged' || (reason === 'ArchiveInUse' && forMs > SILENCE_MS + LAG_GRACE_MS),
+  );
   if (diverged !== undefined) return unhealthy('ArchiveDiverged', diverged.message);
   const lagging = lagCondition(input);
   if (lagging !== undefined) return lagging;
@@ -87,7 +94,11 @@ export const archiverCondition = (input: ArchiveHealthInput): ConditionValue | u
     return unhealthy('ArchiveGap', `revisions after ${last.toRevision} cannot be restored: ${progress}`);
   }
   const graceMs = last === undefined ? LAG_GRACE_MS : MAINTENANCE_GRACE_MS;
-  const failing = describe([base, findProblem(input, 'maintenance')].find((one) => (one?.forMs ?? 0) >= graceMs));
+  const failing = describe(
+    [base, findProblem(input, 'maintenance'), findProblem(input, 'heartbeat')].find(
+      (one) => (one?.forMs ?? 0) >= graceMs,
+    ),
+  );
   if (failing !== undefined) return unhealthy('ArchiveMaintenanceFailed', failing);
   if (last === undefined || input.archivedUntil === undefined) {
     return archivePending('the archiver is starting or storing its first base snapshot');
@@ -104,6 +115,8 @@ export const failureCondition = ({ failure }: Partial<ArchiveStatus> = {}): Cond
     reason,
     snapshot === undefined
       ? message
-      : `snapshot ${snapshot} passed its restore test, but the archive failed: ${message}`,
+      : reason === 'ArchiveDiffers'
+        ? `snapshot ${snapshot} and the archive differ: ${message}`
+        : `snapshot ${snapshot} passed its restore test, but the archive failed: ${message}`,
   );
 };

@@ -3,6 +3,7 @@
  * would block every later update of the status.
  */
 import { type ArchiveWindow, MAX_REPORTED } from '../../../api/archive.ts';
+import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { plainText } from '../../../api/plain-text.ts';
 import {
@@ -53,6 +54,7 @@ const readArchive: Reader<NonNullable<ArchiverReport['archive']>> = (value) => {
       archivedRevision: optional(archive.archivedRevision, revision),
       archivedUntil: optional(archive.archivedUntil, time),
       lagMs: optional(archive.lagMs, amount),
+      finalRevision: optional(archive.finalRevision, revision),
     }),
     windows: list(archive.windows, readWindow),
     needsBase: oneOf(archive.needsBase, [true, false]),
@@ -90,3 +92,12 @@ export const readArchiveProof: Reader<(ArchiveProofReport & { damaged?: string[]
     };
   },
 );
+
+export const readOtherHistory: Reader<EtcdSnapshotStatus['otherHistory']> = orUndefined((value) => {
+  const other = fields(value);
+  return {
+    clusterID: matching(/^[0-9a-f]{1,16}$/)(other.clusterID),
+    revision: revision(other.revision),
+    time: time(other.time),
+  };
+});

@@ -27,6 +27,12 @@ export const isSameArchive = (a: WithDestination, b: WithDestination): boolean =
   return server(a) === server(b) && archiveDirectory(a)?.uri === archiveDirectory(b)?.uri;
 };
 
+/** The conditions of a schedule from `spec.backup` are copied to the EtcdCluster, whose `spec.suspend` is another feature. */
+export const suspendField = ({ metadata }: EtcdSnapshotSchedule): string =>
+  metadata.ownerReferences?.some(({ kind }) => kind === 'EtcdCluster') === true
+    ? 'spec.backup.suspend'
+    : 'spec.suspend';
+
 export type ArchiveSettings = ArchiveDirectory &
   Pick<ArchiverRequest, 'flushIntervalMs' | 'keepForMs'> & {
     /** Why the schedule runs no archiver, whatever the state of the cluster. */
@@ -65,7 +71,11 @@ export const archiveSettings = (
     ),
     disabled:
       suspend === true
-        ? { status: 'Unknown', reason: 'ScheduleSuspended', message: 'spec.suspend is true, so no writes are archived' }
+        ? {
+            status: 'Unknown',
+            reason: 'ScheduleSuspended',
+            message: `${suspendField(schedule)} is true, so no writes are archived`,
+          }
         : conflict,
   };
 };

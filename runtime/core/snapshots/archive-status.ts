@@ -19,6 +19,19 @@ export const describeNewGaps = (before: ArchiveStatus | undefined, after: Archiv
     return [`nothing between revision ${start} (${last?.to}) and ${end} can be restored from the archive`];
   });
 
+/** Whether the archive reaches back less far than before, and than retention would leave it. */
+const hasLostData = (
+  { windows: before = [] }: ArchiveStatus,
+  { windows = [] }: ArchiveStatus,
+  horizon: Instant,
+): boolean => {
+  const [from, former] = [windows, before].map(([first]) => (first === undefined ? Infinity : Date.parse(first.from)));
+  return windows.length < MAX_REPORTED && (from ?? 0) > Math.max(former ?? 0, horizon);
+};
+
+export const describeLoss = ({ uri, lastLossTime }: ArchiveStatus): string =>
+  `backups that should have been kept were found missing or unusable in ${uri} at ${lastLossTime}; check who deletes objects there, such as a lifecycle rule`;
+
 const withDamaged = ({ damaged: _, ...status }: ArchiveStatus, names: readonly string[]): ArchiveStatus =>
   names.length === 0 ? status : { ...status, damaged: [...new Set(names)].slice(-MAX_REPORTED) };
 
@@ -27,23 +40,26 @@ export const withReport = (
   { lagSeconds: _, ...before }: ArchiveStatus,
   archiver: Pick<ObservedArchiver, 'report' | 'damaged'> | undefined,
   now: Instant,
+  keepForMs: number,
 ): ArchiveStatus => {
   if (archiver?.report?.archive === undefined) return before;
   const { lagMs, windows, damaged, ...reported } = archiver.report.archive;
-  const { archivedRevision: __, failure, ...kept } = before;
+  const { archivedRevision: __, finalRevision: ___, failure, ...kept } = before;
   const known = before.damaged ?? [];
   // A name that the archiver was given and does not report has left the archive.
   const remaining = known.filter((name) => damaged.includes(name) || !archiver.damaged.includes(name));
   const found = damaged.filter((name) => !known.includes(name) && !archiver.damaged.includes(name));
   const next = withDamaged({ ...kept, ...reported, windows: [...windows] }, [...found, ...remaining]);
   const isNew = found.some((name) => next.damaged?.includes(name));
-  const message = `the archiver cannot read ${found.join(', ')}`;
+  const message = `the archiver cannot use ${found.join(', ')}`;
+  const isLoss = hasLostData(before, next, now - keepForMs);
   const hasExpired = failure?.snapshot === undefined && next.damaged === undefined;
   return {
     ...next,
     ...omitUndefined({
       lagSeconds: lagMs === undefined ? undefined : Math.floor(lagMs / 1_000),
-      lastGapTime: describeNewGaps(before, next).length > 0 ? new Date(now).toISOString() : undefined,
+      lastGapTime: isLoss || describeNewGaps(before, next).length > 0 ? new Date(now).toISOString() : undefined,
+      lastLossTime: isLoss ? new Date(now).toISOString() : undefined,
       failure: isNew ? { reason: 'ArchiveDamaged' as const, message } : hasExpired ? undefined : failure,
     }),
   };

@@ -1,5 +1,5 @@
 /**
- * Decides which archiver Pods of a schedule to create and delete. Two archivers at once are harmless, whereas a pause
+ * Decides which archiver Pods of a schedule to create and delete. Two of them at once are harmless, whereas a pause
  * can leave a gap, so a replacement starts before its predecessor stops wherever that is possible.
  */
 import type { Instant } from '../cluster/fact.ts';
@@ -79,9 +79,11 @@ export const planArchivers = (observed: ArchiversObserved): ArchiversDecision =>
       .map((pod) => ({ name: pod.name, uid: pod.uid, force: isLost(pod) }));
   if (desired === 'none') return { create: false, remove: removeExcept([]) };
 
+  // An archiver that has closed the archive has nothing left to store, and only a new one reopens it.
   const usable = pods.filter(
     (pod) =>
       pod.sameArchive &&
+      (desired === 'keep' || pod.report?.archive?.finalRevision === undefined) &&
       pod.state !== 'terminating' &&
       !(pod.state === 'failed' && isOld(pod)) &&
       !isLost(pod) &&

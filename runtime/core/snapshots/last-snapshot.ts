@@ -1,7 +1,7 @@
 /**
  * Plans the last snapshot of a cluster whose data is deleted with its EtcdCluster. A finalizer keeps the EtcdCluster,
  * and therefore its members, until the snapshot is stored. It is added while the cluster runs, because Kubernetes
- * accepts no new finalizers after deletion.
+ * accepts no new finalizers after deletion. The same finalizer then lets a continuous backup close its archive.
  */
 
 import { parseAgeMs } from '../../../api/age.ts';
@@ -10,6 +10,7 @@ import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generate
 import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
+import { CLOSE_TIMEOUT_MS } from '../histories/closing.ts';
 
 export type LastSnapshotObserved = {
   readonly now: Instant;
@@ -30,6 +31,8 @@ export type LastSnapshotObserved = {
   /** A missing EtcdQuorum counts as `formed`, so that a lost record does not cause data to be discarded. */
   readonly members: 'formed' | 'paused' | 'unformed';
   readonly snapshot: { readonly createdAt: Instant; readonly status: EtcdSnapshotStatus } | undefined;
+  /** Undefined unless an archiver is following the cluster and has not closed the archive. */
+  readonly openArchive?: { readonly uri: string; readonly closeRequestedAt: Instant | undefined } | undefined;
 };
 
 export type LastSnapshotStep =
@@ -38,6 +41,8 @@ export type LastSnapshotStep =
   /** Adds the finalizer. */
   | { readonly do: 'Hold' }
   | { readonly do: 'Begin'; readonly name: string; readonly destination: EtcdSnapshotSpec['destination'] }
+  /** Asks the planner of the cluster to close the archive. */
+  | { readonly do: 'CloseArchive' }
   /** Removes the finalizer, after which Kubernetes deletes the EtcdCluster and everything that it owns. */
   | { readonly do: 'Release' };
 
@@ -109,11 +114,12 @@ const planWhileDeleting = (observed: LastSnapshotObserved): LastSnapshotDecision
   return { step, event: { type: 'Warning', reason: 'LastSnapshotFailed', message } };
 };
 
-export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDecision => {
+const planSnapshotAndFinalizer = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const { held, deletion, members } = observed;
   const hasData = observed.losesData === true && members !== 'unformed';
   if (deletion === undefined) {
-    return { step: { do: !held && hasData && observed.destination !== undefined ? 'Hold' : 'Nothing' } };
+    const isNeeded = (hasData && observed.destination !== undefined) || observed.openArchive !== undefined;
+    return { step: { do: !held && isNeeded ? 'Hold' : 'Nothing' } };
   }
   if (!held) return { step: { do: 'Nothing' } };
   // Kubernetes accepts neither a snapshot nor an Event in a terminating namespace.
@@ -127,4 +133,20 @@ export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDe
   if (!hasData) return { step: { do: 'Release' } };
   if (members === 'paused') return releaseWithoutSnapshot('replicas is 0, so no member is running');
   return planWhileDeleting(observed);
+};
+
+/** No watch event reports that the archive has been closed. */
+const CLOSE_RECHECK_MS = 1_000;
+
+/** The archive is closed after the snapshot, which would otherwise contain the alarm that blocks writes. */
+export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDecision => {
+  const { now, openArchive, deletion, declined, namespaceTerminating, members } = observed;
+  const decision = planSnapshotAndFinalizer(observed);
+  const canClose = deletion === 'background' && !declined && !namespaceTerminating && members === 'formed';
+  if (decision.step.do !== 'Release' || !canClose || openArchive === undefined) return decision;
+  const { uri, closeRequestedAt } = openArchive;
+  if (closeRequestedAt === undefined) return { step: { do: 'CloseArchive' } };
+  if (now - closeRequestedAt < CLOSE_TIMEOUT_MS) return { step: { do: 'Wait', recheckMs: CLOSE_RECHECK_MS } };
+  const message = `deleting the members, although ${uri} was not closed in time and may lack the last writes`;
+  return { event: { type: 'Warning', reason: 'ArchiveOpen', message }, ...decision };
 };

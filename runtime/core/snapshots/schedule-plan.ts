@@ -18,6 +18,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
+import { describeLoss } from './archive-status.ts';
 import { blockedCause } from './observed-job.ts';
 import type { RetentionRules } from './retention.ts';
 
@@ -52,6 +53,10 @@ export type ScheduleObserved = {
   readonly cluster: 'serves' | 'silent' | 'paused' | 'absent';
   /** etcd's cluster ID, which changes after a restore or recovery, and when the EtcdCluster is recreated. */
   readonly clusterID?: string | undefined;
+  /** The IDs of members whose data differed from the majority's. */
+  readonly corruptMembers?: readonly string[] | undefined;
+  /** How messages refer to `spec.suspend`. */
+  readonly suspendField?: string;
   /** The EtcdSnapshots created by this schedule, in any order. */
   readonly snapshots: readonly ScheduledSnapshot[];
   /**
@@ -125,6 +130,25 @@ const unhealthyAt = ({ status: { blockedSince } }: ScheduledSnapshot): Instant =
 
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
+const isBeforeLoss = ({ archive }: ScheduleObserved, { createdAt }: ScheduledSnapshot): boolean =>
+  // A creation time has a resolution of one second.
+  createdAt + 1_000 <= Date.parse(archive?.status?.lastLossTime ?? '');
+
+/**
+ * Whether the next snapshot cannot wait for the schedule, because the last one is of replaced or corrupt data, may have
+ * been deleted, or still has to record that other histories are given up.
+ */
+const isObsolete = (observed: ScheduleObserved, one: ScheduledSnapshot): boolean => {
+  const { clusterID, memberID = '', otherHistory, phase } = one.status;
+  return (
+    phase === 'Complete' &&
+    ((clusterID !== undefined && clusterID !== (observed.clusterID ?? clusterID)) ||
+      observed.corruptMembers?.includes(memberID) === true ||
+      isBeforeLoss(observed, one) ||
+      (otherHistory !== undefined && observed.spec.ifExists === 'Ignore'))
+  );
+};
+
 /** The scheduled time of the snapshot that is due now, if any. */
 const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   const { times, now, spec, status, snapshots } = observed;
@@ -140,9 +164,12 @@ const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   if (recorded === undefined && snapshots.every(({ name }) => name === first)) return observed.createdAt;
   // A recreated schedule has no status, so use its predecessor's snapshots to avoid taking another one immediately.
   const begun = recorded ?? Math.max(...snapshots.map(({ createdAt }) => createdAt));
-  if (last === undefined || last <= begun) return undefined;
   const deadlineMs = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
-  return now - last <= deadlineMs ? last : undefined;
+  if (last !== undefined && last > begun && now - last <= deadlineMs) return last;
+  const [latest] = snapshots.toSorted(laterFirst);
+  // Once recorded, an extra snapshot is not due again, even if its EtcdSnapshot is deleted.
+  const extra = latest !== undefined && isObsolete(observed, latest) ? latest.createdAt + 1_000 : undefined;
+  return extra !== undefined && extra > begun ? extra : undefined;
 };
 
 type LastProof = NonNullable<EtcdSnapshotScheduleStatus['lastProof']>;
@@ -186,6 +213,14 @@ const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   if (last === undefined) return requested.length === 0;
   return ((observed.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
 };
+
+const findOtherHistory = (
+  { clusterID, spec }: ScheduleObserved,
+  newest: ScheduledSnapshot | undefined,
+): EtcdSnapshotStatus['otherHistory'] =>
+  spec.ifExists !== 'Ignore' && newest?.outdated !== true && newest?.status.clusterID === clusterID
+    ? newest?.status.otherHistory
+    : undefined;
 
 /** All problems with the backups, most severe first. */
 const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
@@ -246,7 +281,18 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
       `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
     );
   }
-  return [...problems, ...(observed.archive?.conditions.filter((one) => one.status === 'False') ?? [])];
+  const { status: archive, conditions = [] } = observed.archive ?? {};
+  if (archive !== undefined && newest !== undefined && isBeforeLoss(observed, newest))
+    addProblem('ArchiveDamaged', describeLoss(archive));
+  problems.push(...conditions.filter((one) => one.status === 'False'));
+  const other = findOtherHistory(observed, newest);
+  if (other !== undefined) {
+    addProblem(
+      'BackupExists',
+      `the destination also holds the data of cluster ${other.clusterID} up to revision ${other.revision} (${other.time}), which this cluster does not have. Run "kubectl etcd restore ${spec.clusterRef.name}" to list and restore it, or set spec.backup.ifExists to Ignore to give it up`,
+    );
+  }
+  return problems;
 };
 
 const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
@@ -269,7 +315,7 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
   }
   // Suspending the schedule is not an error, but the data may have changed since unless the cluster is paused.
   if (spec.suspend === true && cluster !== 'paused' && ('invalid' in times || takenAt(newest) < (times.before ?? 0))) {
-    const message = `spec.suspend is true; the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
+    const message = `${observed.suspendField ?? 'spec.suspend'} is true; the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
     return { status: 'Unknown', reason: 'ScheduleSuspended', message };
   }
   const [unconfirmed] = observed.archive?.conditions ?? [];
@@ -283,9 +329,10 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
   };
 };
 
-const activeCondition = ({ spec, times, cluster }: ScheduleObserved): ConditionValue => {
+const activeCondition = ({ spec, times, cluster, suspendField = 'spec.suspend' }: ScheduleObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
-  if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
+  if (spec.suspend === true)
+    return { status: 'False', reason: 'ScheduleSuspended', message: `${suspendField} is true` };
   if (cluster === 'absent') {
     return {
       status: 'False',
@@ -331,14 +378,18 @@ const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, nam
     BackupHealthy: health,
     Ready: readyCondition(activity, health),
   };
-  const { snapshotsSinceProof: _, archive: __, ...before } = observed.status;
+  const { snapshotsSinceProof: _, archive: __, otherHistory: ___, ...before } = observed.status;
   const proof = lastProofOf(observed);
   const next: EtcdSnapshotScheduleStatus = {
     ...before,
     ...(begun === undefined ? {} : { lastScheduleTime: time(begun) }),
     ...omitUndefined({ lastSnapshot: name }),
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
-    ...omitUndefined({ lastProof: proof, archive: observed.archive?.status }),
+    ...omitUndefined({
+      lastProof: proof,
+      archive: observed.archive?.status,
+      otherHistory: findOtherHistory(observed, newest),
+    }),
     ...(proof?.result === 'Passed' ? { lastProvenTime: proof.time } : {}),
     ...countSinceProof(observed, proof, begun !== undefined),
     observedGeneration: observed.generation,

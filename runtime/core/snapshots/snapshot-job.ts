@@ -8,6 +8,7 @@ import { helperResources } from '../../../api/helper-resources.ts';
 import { LABELS, SNAPSHOT_APP } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
+import type { Ancestry } from '../store/archive.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
@@ -33,7 +34,7 @@ const TTL_SECONDS = 600;
 /** The request for the agent, passed as JSON in its environment. It contains no secrets. */
 export type SnapshotRequest = {
   readonly snapshot: { readonly name: string; readonly uid: string };
-  readonly cluster: {
+  readonly cluster: Ancestry & {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
@@ -43,7 +44,10 @@ export type SnapshotRequest = {
   readonly members: readonly ObservedSource[];
   readonly destination: StoreLocation;
   /** The schedule that requested this snapshot, with its retention rules. */
-  readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] };
+  readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] } & Pick<
+    EtcdSnapshotScheduleSpec,
+    'ifExists'
+  >;
 };
 
 export const SNAPSHOT_REQUEST_ENV = 'ETCD_OPERATOR_SNAPSHOT';
@@ -59,6 +63,7 @@ export type SnapshotJobOptions = {
   readonly sources: readonly ObservedSource[];
   readonly clusterID: string;
   readonly clusterUID: string;
+  readonly ancestry?: Ancestry | undefined;
   readonly access: MemberAccess;
   readonly schedule?: SnapshotRequest['schedule'];
   readonly agentImage: string;
@@ -76,6 +81,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
       name: options.cluster,
       uid: options.clusterUID,
       clusterID: options.clusterID,
+      ...options.ancestry,
     },
     members: options.sources,
     destination: options.destination,

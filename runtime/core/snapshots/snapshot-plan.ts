@@ -12,6 +12,7 @@ import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { type Original, recreatedFailure } from '../cluster/recreated.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
+import type { Ancestry } from '../store/archive.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import type { StoreProxy } from '../store/proxy.ts';
@@ -28,6 +29,7 @@ export type AgentReport =
       readonly manifest: SnapshotManifest;
       /** What the schedule's retention has deleted. Undefined without a schedule. */
       readonly retention?: NonNullable<EtcdSnapshotStatus['retention']>;
+      readonly otherHistory?: NonNullable<EtcdSnapshotStatus['otherHistory']>;
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 
@@ -66,6 +68,9 @@ export type ObservedCluster = {
   readonly clusterID: string | undefined;
   readonly paused: boolean;
   readonly deleting: boolean;
+  /** Whether its deletion is waiting for the archive to be closed. */
+  readonly closeRequested?: boolean;
+  readonly ancestry?: Ancestry;
   /** The members that are currently open to clients. */
   readonly sources: readonly ObservedSource[];
   readonly access: MemberAccess;
@@ -183,7 +188,7 @@ const failed = (observed: SnapshotObserved, reason: Reason, message: string): Sn
 
 const complete = (
   observed: SnapshotObserved,
-  { uri, manifest, retention }: Omit<Extract<AgentReport, { done: true }>, 'done' | 'key'>,
+  { uri, manifest, retention, otherHistory }: Omit<Extract<AgentReport, { done: true }>, 'done' | 'key'>,
   message = `stored and verified: ${uri}`,
 ): SnapshotDecision => {
   const { progress: _, ...rest } = observed.status;
@@ -209,7 +214,7 @@ const complete = (
         memberID: manifest.memberID,
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
-        ...omitUndefined({ retention, agentImage: observed.agentImage }),
+        ...omitUndefined({ retention, otherHistory, agentImage: observed.agentImage }),
         ...(observed.spec.destination.s3 === undefined ? {} : omitUndefined({ storeProxy: observed.storeProxy })),
       },
     ),

@@ -16,10 +16,17 @@ export type Ranking =
   /** Why each member was rejected, on one line. */
   | { readonly none: string };
 
-const rejectionReason = (status: EtcdMemberStatus, clusterID: string): string | undefined => {
+const rejectionReason = (
+  status: EtcdMemberStatus,
+  clusterID: string,
+  corruptMembers: readonly string[],
+): string | undefined => {
   if (status.clusterId !== clusterID) return `it serves cluster ${status.clusterId}, not ${clusterID}`;
   if (status.isLearner) return 'it is a learner, so it may lack the latest writes';
   if (status.leaderId === undefined) return 'it has no leader, so it may lack the latest writes';
+  if (corruptMembers.includes(status.memberId)) return "its data differs from the other members'";
+  // The snapshot would contain the alarm, and whoever restores it with etcdutl could not write.
+  if (status.writesBlocked === true) return 'it rejects writes, because the cluster is stopping or resuming';
   const corrupt = status.errors.find((error) => error.includes('CORRUPT'));
   return corrupt === undefined ? undefined : `it reports ${corrupt}`;
 };
@@ -28,11 +35,15 @@ const rejectionReason = (status: EtcdMemberStatus, clusterID: string): string | 
  * Puts the follower with the highest applied index first and the leader last, because reading the whole database slows
  * a member down. Members that may lack writes or have a CORRUPT alarm are left out.
  */
-export const rankSources = (candidates: readonly Candidate[], clusterID: string): Ranking => {
+export const rankSources = (
+  candidates: readonly Candidate[],
+  clusterID: string,
+  corruptMembers: readonly string[] = [],
+): Ranking => {
   const eligible: Source[] = [];
   const rejected: string[] = [];
   for (const { member, status } of candidates) {
-    const why = status.known ? rejectionReason(status.value, clusterID) : status.why;
+    const why = status.known ? rejectionReason(status.value, clusterID, corruptMembers) : status.why;
     if (why === undefined && status.known) eligible.push({ member, status: status.value });
     else rejected.push(`${member}: ${why}`);
   }

@@ -16,11 +16,21 @@ export const archiveLocation = (
   return withKey(`${artifactDirectory(key, of).slice(0, -1)}_archive`);
 };
 
+/** What the controller knows about the origin of a cluster's data. Agents record it next to the backups. */
+export type Ancestry = {
+  /** The histories that this one continues or replaces, with their last stored revision if that is known. */
+  readonly parents?: readonly { readonly clusterID: string; readonly revision?: string }[];
+  /** The `sourceURI` that the cluster was bootstrapped from. */
+  readonly source?: string;
+  /** The IDs of members whose data differed from the majority's. */
+  readonly corruptMembers?: readonly string[];
+};
+
 export const ARCHIVER_REQUEST_ENV = 'ETCD_OPERATOR_ARCHIVER';
 
 /** The request for `agent archive`, passed as JSON in its environment. It contains no secrets. */
 export type ArchiverRequest = {
-  readonly cluster: {
+  readonly cluster: Ancestry & {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
@@ -37,14 +47,15 @@ export type ArchiverRequest = {
   readonly damaged?: readonly string[];
 };
 
-export const ARCHIVER_TASKS = ['watch', 'upload', 'base', 'maintenance'] as const;
+export const ARCHIVER_TASKS = ['watch', 'upload', 'base', 'maintenance', 'heartbeat', 'close'] as const;
 
 export type ArchiverProblem = {
   /** The task whose last attempt failed. `maintenance` merges segments and applies retention. */
   readonly task: (typeof ARCHIVER_TASKS)[number];
   /**
    * The reason of a store or etcd error, or the name of another error. `ArchiveDiverged` means that the cluster's
-   * history is not the one in the archive, so that nothing is archived.
+   * history is not the one in the archive, and `ArchiveInUse` that another EtcdCluster writes to it. In both cases
+   * nothing is archived.
    */
   readonly reason: string;
   readonly message: string;
@@ -69,6 +80,8 @@ export type ArchiverReport = {
     readonly needsBase: boolean;
     readonly sizeBytes: number;
     readonly damaged: readonly string[];
+    /** Present once the history has been closed. */
+    readonly finalRevision?: string;
   };
 };
 
@@ -99,3 +112,8 @@ export const HISTORY_REQUEST_ENV = 'ETCD_OPERATOR_HISTORY';
 
 /** The request for `agent history`, which prints a `History` as JSON. */
 export type HistoryRequest = HistoryQuery & { readonly location: StoreLocation };
+
+export const BACKUPS_REQUEST_ENV = 'ETCD_OPERATOR_BACKUPS';
+
+/** The request for `agent backups`, which prints `StoredBackups` as JSON. The location is an {@link archiveLocation}. */
+export type BackupsRequest = { readonly location: StoreLocation };

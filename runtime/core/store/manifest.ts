@@ -145,3 +145,9 @@ export const parseManifest = (source: string): SnapshotManifest => {
   if (invalid !== undefined) throw new ManifestUnreadable(`the manifest has a missing or invalid ${invalid[0]}`);
   return manifest as unknown as SnapshotManifest;
 };
+
+/** Whether the snapshot may contain whatever was later found to be wrong with its member. */
+export const isFromCorruptMember = (
+  { memberID, confirmedBy }: SnapshotManifest,
+  corruptMembers: readonly string[] = [],
+): boolean => confirmedBy === undefined && corruptMembers.includes(memberID);

@@ -1,5 +1,6 @@
 /** Resolves and identifies the source of a restore or recovery: a stored snapshot, or a target in an archive. */
 import { type ArchiveStatus, type ArchiveTarget, findContinuousSchedule } from '../../../api/archive.ts';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { archiveLocation } from './archive.ts';
@@ -59,8 +60,9 @@ export const readSource = (
   return { ...own.location, ...omitUndefined({ encryption: source.encryption }), archive: { clusterID, ...target } };
 };
 
-const targetQuery = ({ time, revision, clusterID }: ArchiveTarget): string => {
-  const target = time !== undefined ? `time=${time}` : revision !== undefined ? `revision=${revision}` : 'latest';
+const targetQuery = ({ time, revision, closed, clusterID }: ArchiveTarget): string => {
+  const end = closed === true ? 'closed' : 'latest';
+  const target = time !== undefined ? `time=${time}` : revision !== undefined ? `revision=${revision}` : end;
   return `?${target}${clusterID === undefined ? '' : `&clusterID=${clusterID}`}`;
 };
 
@@ -89,6 +91,9 @@ export const writtenSourceURI = (source: StoreFields): string | undefined => {
   const location = readLocation(source);
   return location.kind === 'unclear' ? undefined : sourceURI(location);
 };
+
+export const bootstrapSourceURI = ({ restore }: EtcdQuorumSpec): string | undefined =>
+  restore && writtenSourceURI(restore.source);
 
 export type SourceNoun = 'snapshot' | 'archive';
 

@@ -1,0 +1,100 @@
+/** Reads what a backup destination holds under one cluster's name. Any doubt about the store is an error. */
+import type { StoredBackups, StoredHistory } from '../../../api/histories.ts';
+import { inLogOrder, isBase } from '../../core/archive/layout.ts';
+import { type FoundSnapshot, summarizeHistory } from '../../core/histories/summary.ts';
+import { BACKUPS_REQUEST_ENV, type BackupsRequest } from '../../core/store/archive.ts';
+import type { StoreLocation } from '../../core/store/location.ts';
+import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
+import { ArchiveStore, listClusterIDs, rootOf } from '../archive/archive-store.ts';
+import { openStore } from '../open-store.ts';
+import { readRequest } from '../read-request.ts';
+import { readLineage } from './lineage-file.ts';
+import { type ListedSnapshot, readSnapshots, tryReadManifest } from './read-snapshots.ts';
+
+export type ReadBackups = StoredBackups & {
+  /** When an archiver last showed that it runs, by cluster ID and by the store's clock. */
+  readonly lastActive: ReadonlyMap<string, number>;
+};
+
+const readHistory = async (
+  archive: ArchiveStore,
+  time: number,
+  snapshots: readonly FoundSnapshot[],
+): Promise<{ readonly history: StoredHistory; readonly lastActive: number }> => {
+  const { objects, incomplete, rejected, markers, logModified } = await archive.list();
+  const base = objects.filter(isBase).toSorted(inLogOrder).at(-1);
+  const manifest = base && (await tryReadManifest(archive.store, archive.key(base)));
+  const { usable = [], unusable = [] } = Object.groupBy(objects, ({ name }) =>
+    rejected.includes(name) ? 'unusable' : 'usable',
+  );
+  const history = summarizeHistory({
+    clusterID: archive.clusterID,
+    lineage: await readLineage(archive),
+    usable,
+    unusable: [...unusable, ...incomplete],
+    markers,
+    baseWriter: manifest instanceof Error ? undefined : manifest?.clusterUID,
+    time,
+    logModified,
+    snapshots,
+  });
+  const heartbeats = markers.filter(({ kind, isEmpty }) => kind === 'writers' && !isEmpty);
+  return { history, lastActive: Math.max(logModified ?? 0, ...heartbeats.map(({ modified }) => modified)) };
+};
+
+const describeUnidentified = (
+  store: SnapshotStore,
+  { key, manifest }: ListedSnapshot,
+): Pick<StoredBackups, 'unidentified'> => {
+  if (!(manifest instanceof Error)) return {};
+  if (manifest instanceof StoreError && manifest.reason !== 'NotFound') throw manifest;
+  const why = manifest instanceof StoreError ? 'it has no manifest' : manifest.message;
+  return { unidentified: { uri: store.uri(key), why } };
+};
+
+/**
+ * @param location the directory of the archive, whether or not there is one
+ * @param snapshots how many of the snapshots next to it to read; `some` is enough to find all cluster IDs
+ */
+export const readBackups = async (
+  store: SnapshotStore,
+  location: StoreLocation,
+  snapshots: 'all' | 'some' | 'none',
+): Promise<ReadBackups> => {
+  const root = rootOf(location);
+  const directory = root.replace(/_archive\/$/, '/');
+  const listed = snapshots === 'none' ? [] : await readSnapshots(store, directory, snapshots === 'some');
+  const found = Map.groupBy(
+    listed.flatMap(({ key, manifest, ...file }) =>
+      manifest instanceof Error ? [] : [{ uri: store.uri(key), manifest, ...file }],
+    ),
+    ({ manifest }) => manifest.clusterID,
+  );
+  const archived = await listClusterIDs(store, location);
+  const histories: StoredHistory[] = [];
+  const lastActive = new Map<string, number>();
+  for (const id of new Set([...archived.keys(), ...found.keys()])) {
+    const read = await readHistory(new ArchiveStore(store, location, id), archived.get(id) ?? 0, found.get(id) ?? []);
+    histories.push(read.history);
+    if (read.lastActive > 0) lastActive.set(id, read.lastActive);
+  }
+  const newest = listed.at(-1);
+  const isNewest = newest !== undefined && [...lastActive.values()].every((time) => time < newest.modified);
+  return {
+    archiveURI: store.uri(root.slice(0, -1)),
+    histories: histories.toSorted((a, b) => b.time.localeCompare(a.time)),
+    ...(isNewest ? describeUnidentified(store, newest) : {}),
+    lastActive,
+  };
+};
+
+export const backupsCommand = async (): Promise<StoredBackups> => {
+  const { location } = readRequest<BackupsRequest>(BACKUPS_REQUEST_ENV, 'use kubectl etcd snapshot list');
+  const store = await openStore(location);
+  try {
+    const { lastActive: _, ...backups } = await readBackups(store, location, 'all');
+    return backups;
+  } finally {
+    store.close();
+  }
+};

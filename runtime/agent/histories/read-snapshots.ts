@@ -1,0 +1,69 @@
+/** Reads the manifests in a cluster's directory of snapshots. */
+import { Readable } from 'node:stream';
+import { keyOfManifest, ManifestUnreadable, type SnapshotManifest } from '../../core/store/manifest.ts';
+import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
+import { readManifest } from '../take-snapshot.ts';
+
+export type ListedSnapshot = {
+  readonly key: string;
+  /** By the store's clock. */
+  readonly modified: number;
+  /** Undefined if only the manifest is left. */
+  readonly sizeBytes: bigint | undefined;
+  readonly manifest: SnapshotManifest | Error;
+};
+
+const CONCURRENT_READS = 16;
+/** Reasons that may concern only one object, such as an old one in cold storage. */
+const OBJECT_ERRORS = ['NotFound', 'AccessDenied', 'Refused'];
+
+/** Returns the error if it concerns this manifest rather than the store. */
+export const tryReadManifest = (store: SnapshotStore, key: string): Promise<SnapshotManifest | Error> =>
+  readManifest(store, key).catch((error: unknown) => {
+    if (error instanceof ManifestUnreadable || (error instanceof StoreError && OBJECT_ERRORS.includes(error.reason)))
+      return error;
+    throw error;
+  });
+
+const isSameWriter = ({ manifest: a }: ListedSnapshot, { manifest: b }: ListedSnapshot): boolean =>
+  !(a instanceof Error || b instanceof Error) && a.clusterID === b.clusterID && a.clusterUID === b.clusterUID;
+
+/**
+ * Oldest first.
+ * @param isSample whether to skip the snapshots between two of the same cluster, of which there may be thousands
+ */
+export const readSnapshots = async (
+  store: SnapshotStore,
+  directory: string,
+  isSample: boolean,
+): Promise<readonly ListedSnapshot[]> => {
+  const files = new Map<string, Omit<ListedSnapshot, 'manifest'>>();
+  const add = ({ key: listed, sizeBytes, modified }: StoredObject): void => {
+    const key = keyOfManifest(listed) ?? listed;
+    if (key === listed) files.set(key, { key, sizeBytes, modified });
+    else if (!files.has(key)) files.set(key, { key, sizeBytes: undefined, modified });
+  };
+  for await (const object of store.list(directory)) add(object);
+  const listed = [...files.values()]
+    .filter(({ key }) => key.endsWith('.db'))
+    .toSorted((a, b) => a.modified - b.modified);
+  const read = async (file: Omit<ListedSnapshot, 'manifest'>): Promise<ListedSnapshot> => ({
+    ...file,
+    manifest: await tryReadManifest(store, file.key),
+  });
+  const [first, last] = [listed[0], listed.at(-1)];
+  if (!isSample || first === undefined || last === undefined || first === last)
+    return Readable.from(listed).map(read, { concurrency: CONCURRENT_READS }).toArray();
+  const bisect = async (from: ListedSnapshot, files: typeof listed, to: ListedSnapshot): Promise<ListedSnapshot[]> => {
+    const half = files.length >> 1;
+    if (files[half] === undefined || isSameWriter(from, to)) return [];
+    const middle = await read(files[half]);
+    return [
+      ...(await bisect(from, files.slice(0, half), middle)),
+      middle,
+      ...(await bisect(middle, files.slice(half + 1), to)),
+    ];
+  };
+  const [from, to] = await Promise.all([read(first), read(last)]);
+  return [from, ...(await bisect(from, listed.slice(1, -1), to)), to];
+};

@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { findOtherHistory } from '../../core/histories/lineage.ts';
+import { parseSearchReport } from '../../core/histories/search.ts';
+import {
+  ARCHIVE_URI,
+  type Cluster,
+  type Destination,
+  LOCATION,
+  openDestination,
+  revisionOf,
+} from './histories.fixture.ts';
+import { readBackups } from './read-backups.ts';
+
+const RESTORE = { ifExists: 'Restore' } as const;
+
+/** A cluster with one write in its archive, which has been silent for ten minutes. */
+const archived = async (d: Destination, settings: Partial<Cluster> = {}): Promise<Cluster> => {
+  const cluster = d.create(settings);
+  await d.heartbeat(cluster);
+  await d.flush(cluster);
+  await d.base(cluster);
+  d.write(cluster);
+  await d.flush(cluster);
+  d.state.now += 600_000;
+  return cluster;
+};
+
+const otherHistory = async (d: Destination, { clusterID }: Cluster): Promise<string | undefined> =>
+  findOtherHistory((await readBackups(d.store, LOCATION, 'some')).histories, clusterID)?.clusterID;
+
+describe('the search for backups', () => {
+  test('lets the first cluster start at revision 1, and a second one empty above it', async () => {
+    await using d = await openDestination();
+    for (const _ of ['first attempt', 'retry'])
+      assert.deepEqual(await d.search({ ...RESTORE, uid: 'first' }), {
+        message: 'pvc://backups/ns/demo holds no backups',
+      });
+    const second = await d.search({ ...RESTORE, uid: 'second' });
+    assert.deepEqual([second.bump, await d.restore(second.source)], ['20000000000', []]);
+    assert.equal((await d.search({ ...RESTORE, uid: 'third' })).bump, '40000000000');
+    assert.deepEqual(parseSearchReport(JSON.stringify(second)), second);
+  });
+
+  test('restores, waits or starts empty as the spec says', async () => {
+    await using d = await openDestination();
+    const { clusterID, rows } = await archived(d);
+    const restored = await d.search(RESTORE);
+    assert.deepEqual([await d.restore(restored.source), restored.parents], [rows, [{ clusterID, revision: '2' }]]);
+    assert.equal((await d.search({ ifExists: 'Wait' })).reason, 'BackupExists');
+    const ignored = await d.search({ ifExists: 'Ignore' });
+    assert.deepEqual(
+      [await d.restore(ignored.source), ignored.bump, ignored.parents],
+      [[], '20000000000', restored.parents],
+    );
+  });
+
+  test('takes a snapshot that is ahead of the archive, but never one that is behind a gap', async () => {
+    await using d = await openDestination();
+    const cluster = await archived(d);
+    d.write(cluster);
+    await d.snapshot(cluster);
+    assert.deepEqual(await d.restore((await d.search(RESTORE)).source), cluster.rows);
+    d.write(cluster);
+    await d.flush({ ...cluster, archived: revisionOf(cluster) });
+    assert.match((await d.search(RESTORE)).message, /neither its archive nor its last snapshot can restore revision 4/);
+  });
+
+  test('does not take a snapshot file without a manifest for no backup', async () => {
+    await using d = await openDestination();
+    d.objects.delete(`${await d.snapshot(d.create())}.manifest.json`);
+    const { reason, message } = await d.search(RESTORE);
+    assert.equal(reason, 'BackupExists');
+    assert.match(message, /nightly-2\.db may be the newest backup, but it has no manifest/);
+  });
+
+  test('waits while the original writes, also after an outage of the store, until it is closed', async () => {
+    await using d = await openDestination();
+    const cluster = await archived(d);
+    assert.equal((await d.search(RESTORE, () => d.claimOf(cluster).acquire())).reason, 'ArchiveOpen');
+    assert.equal((await d.search(RESTORE)).reason, 'ArchiveOpen');
+    await d.mark(cluster, 'closed');
+    assert.equal((await d.search(RESTORE, assert.fail)).source?.revision, '2');
+  });
+
+  test('follows the parents, and asks at a fork', async () => {
+    await using d = await openDestination();
+    const original = await archived(d);
+    const ancestry = { parents: [{ clusterID: original.clusterID, revision: '2' }] };
+    const successor = await archived(d, { first: 2e10, rows: original.rows, ancestry });
+    assert.equal((await d.search(RESTORE)).source?.clusterID, successor.clusterID);
+    assert.deepEqual(await d.restore(undefined), successor.rows);
+    d.write(original);
+    await d.flush(original);
+    assert.match((await d.search(RESTORE)).message, /clusters "c1" .* and "c3" .* none replaces the others/);
+    await assert.rejects(d.restore(undefined), /several histories: set archive.clusterID to "c1" .* or "c3"/);
+  });
+
+  test('orders the histories of earlier releases by their writer, and asks if they have none in common', async () => {
+    await using d = await openDestination();
+    const { uid } = await archived(d);
+    const { clusterID } = await archived(d, { uid, first: 1e9 });
+    assert.equal((await d.search(RESTORE)).source?.clusterID, clusterID);
+    await archived(d);
+    assert.equal((await d.search(RESTORE)).reason, 'BackupExists');
+  });
+
+  test('does not fall back to a former history while the newest has no base snapshot', async () => {
+    await using d = await openDestination();
+    await archived(d);
+    await d.flush(d.create({ first: 1e9 }));
+    await assert.rejects(d.restore(undefined), /set archive.clusterID to "c3" .* or "c1"/);
+  });
+});
+
+describe('spec.bootstrap.restore', () => {
+  test('is used once, and never rolls its own successor back', async () => {
+    for (const source of [`${ARCHIVE_URI}?latest&clusterID=c1`, `${ARCHIVE_URI}?revision=1`, 's3://elsewhere/a.db']) {
+      await using d = await openDestination();
+      if (source.startsWith(ARCHIVE_URI)) await archived(d);
+      const first = await d.search({ source });
+      assert.deepEqual([first.reason, first.source], [undefined, undefined]);
+      const { clusterID } = await archived(d, { first: 3e10, ancestry: { source } });
+      assert.match(
+        (await d.search({ source })).message,
+        new RegExp(`set spec.bootstrap.restore.replaces to "${clusterID}"`),
+      );
+      assert.equal((await d.search({ ...RESTORE, source })).source?.clusterID, clusterID);
+      const confirmed = await d.search({ ...RESTORE, source, replaces: clusterID });
+      assert.deepEqual([confirmed.reason, confirmed.source, confirmed.bump], [undefined, undefined, '50000000000']);
+    }
+  });
+
+  test('is not skipped in favour of the newest backup if it is a new request', async () => {
+    await using d = await openDestination();
+    await archived(d);
+    assert.equal((await d.search({ ...RESTORE, source: 's3://elsewhere/a.db' })).reason, 'BackupExists');
+  });
+});
+
+describe('a cluster that started empty', () => {
+  test('finds the earlier data among many snapshots, until it restores it or gives it up', async () => {
+    for (const decision of ['restore', 'ignore']) {
+      await using d = await openDestination();
+      const [earlier, empty] = [d.create(), d.create()];
+      for (const cluster of [earlier, earlier, earlier, empty, empty, empty]) await d.snapshot(cluster);
+      assert.equal(await otherHistory(d, empty), earlier.clusterID);
+      const parents = [empty, earlier].map(({ clusterID }) => ({ clusterID }));
+      const current = decision === 'ignore' ? empty : d.create({ uid: empty.uid, first: 1e9, ancestry: { parents } });
+      await d.snapshot(current, '1', decision === 'ignore');
+      assert.equal(await otherHistory(d, current), undefined);
+      assert.equal((await d.search(RESTORE)).source?.clusterID, current.clusterID);
+    }
+  });
+});
+
+describe("an archiver's claim", () => {
+  test('keeps a copy out until it expires or the history is closed, and is then lost', async () => {
+    await using d = await openDestination();
+    const original = d.create();
+    const [claim, rival] = [d.claimOf(original), d.claimOf({ ...original, uid: 'copy' })];
+    await claim.acquire();
+    await d.claimOf(original).acquire();
+    await assert.rejects(rival.acquire(), /UID uid-1 has the same cluster ID/);
+    d.state.now += 600_000;
+    await claim.ensure();
+    await assert.rejects(rival.acquire(), /UID uid-1/, 'an outage alone loses nothing');
+    d.state.now += 600_000;
+    await rival.acquire();
+    await assert.rejects(claim.ensure(), /UID copy/);
+    assert.equal(claim.lost.aborted, true);
+    await d.mark(original, 'closed');
+    await d.claimOf(original).acquire();
+  });
+});

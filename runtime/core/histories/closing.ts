@@ -1,0 +1,72 @@
+/**
+ * Closes the archive of a cluster that is being paused or deleted, so that a successor can prove that it has every
+ * acknowledged write. The controller blocks writes in etcd, the archiver sees that and records the final revision, and
+ * only then do the members stop. The block is stored with the data, and is lifted once the archive is open again.
+ */
+import type { ArchiveStatus } from '../../../api/archive.ts';
+import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
+import { pause } from '../members/restart.ts';
+import { allPods } from '../pods/member-predicates.ts';
+
+/** More than the longest flush interval. A store that is down must not keep a cluster from stopping or serving. */
+export const CLOSE_TIMEOUT_MS = 60_000;
+const REOPEN_TIMEOUT_MS = 30_000;
+
+/** Whether an archiver was following this cluster when the status was written. */
+export const isArchiving = (status: ArchiveStatus | undefined, clusterID: string | undefined): boolean =>
+  status?.lagSeconds !== undefined && status.clusterID === clusterID;
+
+/** The revisions of the members that reject writes. */
+const blockedRevisions = ({ occupied }: ClusterState): readonly string[] =>
+  occupied.flatMap(({ pod }) =>
+    pod?.etcd.known === true && pod.etcd.value.writesBlocked === true ? [String(pod.etcd.value.revision)] : [],
+  );
+
+const isDeleting = ({ quorum, observed: { etcdCluster } }: Listed): boolean =>
+  quorum.closeRequested === true && etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting;
+
+export const closeArchive: Rule = {
+  evaluate: (s) => {
+    if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).some(({ deleting }) => deleting))
+      return undefined;
+    const { archive, now } = s.observed;
+    const stop = pause.evaluate(s);
+    const reason = stop?.do === 'DeletePods' ? 'Paused' : isDeleting(s) ? 'Deleting' : undefined;
+    if (reason === undefined || archive?.status === undefined) return undefined;
+    const { uri, finalRevision } = archive.status;
+    const { writesBlockedAt } = s.quorum.status;
+    const blocked = blockedRevisions(s);
+    if (finalRevision !== undefined && blocked.includes(finalRevision)) return undefined;
+    if (writesBlockedAt === undefined && !isArchiving(archive.status, s.clusterID)) return undefined;
+    if (writesBlockedAt === undefined || now - Date.parse(writesBlockedAt) < CLOSE_TIMEOUT_MS) {
+      return writesBlockedAt === undefined || blocked.length === 0
+        ? { do: 'BlockWrites', reason, uri }
+        : wait(reason, `waiting for the archiver to close ${uri}`, STARTING_RECHECK_MS);
+    }
+    return stop?.do === 'DeletePods'
+      ? {
+          ...stop,
+          reason: 'ArchiveOpen',
+          why: `replicas is 0, but ${uri} was not closed in time and may lack the last writes`,
+        }
+      : undefined;
+  },
+};
+
+export const reopenArchive: Rule<Listed> = {
+  evaluate: (s) => {
+    const { archive, etcdCluster, now } = s.observed;
+    // An EtcdCluster that cannot be read may be waiting for its archive to close.
+    if (s.quorum.closeRequested === true && !etcdCluster.known) return undefined;
+    const { writesBlockedAt } = s.quorum.status;
+    if (blockedRevisions(s).length === 0) return writesBlockedAt === undefined ? undefined : { do: 'UnblockWrites' };
+    const { clusterID, windows, finalRevision } = archive?.status ?? {};
+    const isOpen =
+      archive === undefined || (clusterID === s.clusterID && windows !== undefined && finalRevision === undefined);
+    const startedAt = Math.min(...allPods(s).map(({ container }) => container.startedAt ?? now));
+    return isOpen || now - Math.max(startedAt, Date.parse(writesBlockedAt ?? '') || 0) >= REOPEN_TIMEOUT_MS
+      ? { do: 'UnblockWrites' }
+      : wait('Starting', 'writes are blocked until the archiver has reopened the archive', STARTING_RECHECK_MS);
+  },
+};

@@ -1,0 +1,93 @@
+/**
+ * Holds the bootstrap back until the backup destination has been read, so that a cluster that has lost its volumes
+ * neither starts empty nor from older data than the destination has.
+ */
+import { fingerprint } from '../../../api/fingerprint.ts';
+import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { Reason } from '../../../api/reasons.ts';
+import { formCluster } from '../bootstrap/rules.ts';
+import type { ObservedSearchPod } from '../cluster/observed.ts';
+import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import type { Unbootstrapped } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
+import { currentSearch, searchFingerprint } from '../restore/initial-source.ts';
+import { formFromSnapshot } from '../restore/rules.ts';
+import { seedFailure, withoutStep } from '../restore/seed-failures.ts';
+import { archiveLocation } from '../store/archive.ts';
+import { bootstrapSourceURI } from '../store/sources.ts';
+import { locationName, readLocation } from '../store/stores.ts';
+import { parseSearchReport, type SearchReport } from './search.ts';
+
+/** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
+const COMMITTING_STEPS: readonly Step['do'][] = ['RecordAttempt', 'BeginRestore', 'AdvanceRestore'];
+
+/** How long a result holds. One that needs a decision changes mostly through the spec, which ends it at once. */
+const VALID_MS = { start: 120_000, retry: 20_000, undecided: 300_000 };
+/** The report of a Pod that finished while the controller was down says nothing about the present. */
+const MAX_REPORT_AGE_MS = 900_000;
+
+const reportOf = ({
+  name,
+  state,
+  report = '',
+  problem = 'it terminated without a report',
+}: ObservedSearchPod): SearchReport =>
+  (state === 'succeeded' ? parseSearchReport(report) : undefined) ?? {
+    reason: seedFailure(problem),
+    message: `the cluster does not start until Pod ${name} has read its backup destination: ${withoutStep(problem)}`,
+  };
+
+const blocked = ({ reason, message }: SearchReport, recheckMs: number): Step =>
+  reason === 'BackupExists' ? { do: 'AskHuman', reason, message } : wait(reason as Reason, message, recheckMs);
+
+const runSearch = (s: Unbootstrapped, backup: NonNullable<Unbootstrapped['quorum']['spec']['backup']>): Step => {
+  const { quorum, observed } = s;
+  const destination = readLocation(backup.destination);
+  if (destination.kind === 'unclear')
+    return { do: 'AskHuman', reason: 'RestoreRefused', message: `spec.backup.destination ${destination.why}` };
+  const member = s.slots.find((slot) => !slot.member.deleting)?.member;
+  const last = currentSearch(quorum);
+  // A repeated search keeps reporting the last result, so that conditions and alerts do not flap.
+  const searching =
+    last?.reason === undefined
+      ? wait('Bootstrapping', `looking for backups in ${locationName(destination)}`, STARTING_RECHECK_MS)
+      : blocked(last, RETRY_MS);
+  const { searchPod } = observed;
+  if (member === undefined || searchPod?.known !== true) return searching;
+  const pod = searchPod.value;
+  const request = searchFingerprint(quorum);
+  const createdFrom = fingerprint([request, member.restartHash, member.spec.helperPods]);
+  if (pod === undefined) {
+    return {
+      do: 'StartSearch',
+      member: named(member),
+      location: archiveLocation(destination, observed),
+      createdFrom,
+      options: omitUndefined({
+        ifExists: backup.ifExists,
+        source: bootstrapSourceURI(quorum.spec),
+        replaces: quorum.spec.restore?.replaces,
+      }),
+    };
+  }
+  const isOutdated = observed.now - (pod.finishedAt ?? observed.now) > MAX_REPORT_AGE_MS;
+  if (pod.createdFrom !== createdFrom || pod.isNodeLost || isOutdated) return { do: 'EndSearch', pod: named(pod) };
+  if (pod.state !== 'running') return { do: 'EndSearch', pod: named(pod), result: { request, ...reportOf(pod) } };
+  return pod.problem === undefined ? searching : blocked(reportOf(pod), RETRY_MS);
+};
+
+export const searchBackups: Rule<Unbootstrapped> = {
+  about: 'RestoreAtStart',
+  evaluate: (s) => {
+    const { backup } = s.quorum.spec;
+    if (backup === undefined) return undefined;
+    const next = formFromSnapshot.evaluate(s) ?? formCluster.evaluate(s);
+    if (next === undefined || !COMMITTING_STEPS.includes(next.do)) return undefined;
+    const last = currentSearch(s.quorum);
+    if (last === undefined) return runSearch(s, backup);
+    const kind = last.reason === undefined ? 'start' : last.reason === 'BackupExists' ? 'undecided' : 'retry';
+    const remainingMs = VALID_MS[kind] - Math.abs(s.observed.now - Date.parse(last.at));
+    if (remainingMs <= 0) return runSearch(s, backup);
+    return last.reason === undefined ? undefined : blocked(last, remainingMs);
+  },
+};
