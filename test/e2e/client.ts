@@ -192,12 +192,12 @@ export type WriteStats = {
   readonly lastError: string | undefined;
 };
 
-export type Acknowledged = { readonly key: string; readonly pod: string };
+export type Acknowledged = { readonly key: string; readonly pod: string; readonly at: number };
 
 export type Writer = AsyncDisposable & {
   stats(): WriteStats;
-  /** Stops the writer and checks all acknowledged writes with a linearizable read. */
-  stop(): Promise<WriteStats & { readonly lost: readonly Acknowledged[] }>;
+  /** Stops the writer and checks all acknowledged writes with a linearizable read, by default from the same cluster. */
+  stop(readFrom?: { name: string; ip: string }): Promise<WriteStats & { readonly lost: readonly Acknowledged[] }>;
 };
 
 export type ReadyEndpoints = AsyncDisposable & { members(): readonly { name: string; ip: string }[] };
@@ -248,7 +248,7 @@ export const writer = async (ns: TestNamespace, name: string, everyMs = 100, dea
       try {
         if (pod === undefined) throw new Error('the client Service has no ready endpoint');
         await callGateway(ns, pod, '/v3/kv/put', { key: toBase64(key), value: toBase64(String(n)) }, deadlineMs);
-        acknowledged.push({ key, pod: pod.name });
+        acknowledged.push({ key, pod: pod.name, at: performance.now() });
         gap();
         lastSuccess = performance.now();
       } catch (error) {
@@ -271,8 +271,7 @@ export const writer = async (ns: TestNamespace, name: string, everyMs = 100, dea
   return {
     stats,
     [Symbol.asyncDispose]: end,
-    stop: async () => {
-      const [pod] = open.members();
+    stop: async (pod = open.members()[0]) => {
       await end();
       const result = stats();
       if (pod === undefined) throw new Error(`the client Service of ${name} has no ready endpoint to read from`);

@@ -37,7 +37,8 @@ async function hasOperator({ kubectl }: Cluster): Promise<boolean> {
 
 async function runTests(): Promise<number> {
   const files = join(import.meta.dirname, '*.test.ts');
-  const child = spawn(process.execPath, ['--test', files], { stdio: 'inherit' });
+  // One of the tests replaces the cluster.
+  const child = spawn(process.execPath, ['--test', '--test-concurrency=1', files], { stdio: 'inherit' });
   const [code] = (await once(child, 'close')) as [number | null];
   return code ?? 1;
 }

@@ -61,16 +61,23 @@ export type Repository = {
   synced(commit: string, waitOptions?: WaitOptions): Promise<ApplicationState>;
   /** Waits until Argo CD reports that it failed to sync this commit, and returns its messages. */
   syncFailed(commit: string, waitOptions?: WaitOptions): Promise<string>;
+  /** Creates the Application again, in a Kubernetes cluster that was rebuilt. */
+  register(rebuilt: TestNamespace): Promise<void>;
   /** Deletes the repository and the Application, but not the objects in the cluster. */
   remove(): Promise<void>;
 };
 
 /** Creates an empty repository and an Application with this name that syncs it to the test namespace. */
-export const openRepository = async (ns: TestNamespace, name: string): Promise<Repository> => {
+export const openRepository = async (first: TestNamespace, name: string): Promise<Repository> => {
+  let ns = first;
   const files = await createGitRepository(name);
-  // An Application with this name may be left over from an interrupted run.
-  const options = { fieldManager: 'test', force: true };
-  await ns.kube.apply(applications, buildApplication(name, files.url, ns.namespace), options);
+  const register = async (current: TestNamespace): Promise<void> => {
+    ns = current;
+    // An Application with this name may be left over from an interrupted run.
+    const options = { fieldManager: 'test', force: true };
+    await ns.kube.apply(applications, buildApplication(name, files.url, ns.namespace), options);
+  };
+  await register(first);
 
   const ref = { resource: applications, namespace: argocdNamespace, name };
   const read = async (): Promise<Status> => (await ns.kube.get(ref))?.status ?? {};
@@ -80,6 +87,7 @@ export const openRepository = async (ns: TestNamespace, name: string): Promise<R
     return commit;
   };
   return {
+    register,
     commit: async (changed, message) => refresh(await files.commit(changed, message)),
     revert: async () => refresh(await files.revert()),
     observed: async () => toApplicationState(await read()),

@@ -9,6 +9,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
+import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { binaryPath, ensureBuilds, etcdBuild, kubernetesBuild } from '../../../scripts/lib/builds.ts';
 import { cacheDirectory } from '../../../scripts/lib/cache.ts';
 import { run } from '../../../scripts/lib/command.ts';
@@ -38,7 +39,7 @@ type Workload = {
 export const waitForRollout = (ns: TestNamespace, name: string): Promise<string> =>
   ns.kubectl(['rollout', 'status', `deployment/${name}`, '--timeout=110s']);
 
-const deploy = async (ns: TestNamespace, workload: Workload): Promise<void> => {
+const toObjects = (workload: Workload): KubeObject[] => {
   const { name, secretName, container, hostPaths, config = {} } = workload;
   const mounts = Object.entries({
     '/etc/etcd': { secret: { secretName } },
@@ -66,8 +67,12 @@ const deploy = async (ns: TestNamespace, workload: Workload): Promise<void> => {
     metadata: { name },
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
   };
-  await ns.apply(configMap, deployment);
-  await waitForRollout(ns, name);
+  return [configMap, deployment];
+};
+
+const deploy = async (ns: TestNamespace, workload: Workload): Promise<void> => {
+  await ns.apply(...toObjects(workload));
+  await waitForRollout(ns, workload.name);
 };
 
 /** Uses Debian's Python, because that is the one that the container gets with /usr. */
@@ -122,12 +127,12 @@ export const sql = async (ns: TestNamespace, statement: string): Promise<string>
   return (await ns.kubectl(['exec', 'deployment/patroni', '--', ...psql])).trim();
 };
 
-export const deployApiServer = async (ns: TestNamespace): Promise<void> => {
+const apiServer = async (): Promise<Workload> => {
   const build = kubernetesBuild(versions.kubernetes);
   await ensureBuilds([build]);
   const [container] = await readSettings('kube-apiserver');
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  await deploy(ns, {
+  return {
     name: 'kube-apiserver',
     secretName: 'kube-apiserver-etcd',
     container: {
@@ -152,8 +157,12 @@ export const deployApiServer = async (ns: TestNamespace): Promise<void> => {
       'tokens.csv': `${API_TOKEN},admin,admin,system:masters\n`,
       'key.pem': privateKey.export({ type: 'sec1', format: 'pem' }).toString(),
     },
-  });
+  };
 };
+
+export const apiServerObjects = async (): Promise<KubeObject[]> => toObjects(await apiServer());
+
+export const deployApiServer = async (ns: TestNamespace): Promise<void> => deploy(ns, await apiServer());
 
 /** Runs kubectl against the API server that `deployApiServer` started. */
 export const guestKubectl = (ns: TestNamespace, ...args: readonly string[]): Promise<string> => {

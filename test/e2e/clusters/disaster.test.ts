@@ -1,0 +1,90 @@
+/** A namespace is deleted and its files are applied again. test/gitops/rebuild.test.ts destroys all of Kubernetes. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { waitUntilArchived } from '../archive.ts';
+import { ensureBucket } from '../bucket.ts';
+import { put, read, writer } from '../client.ts';
+import { anyMember, loseNamespace, SLOW } from '../disaster.ts';
+import { condition, edit, etcdCluster, getCluster, getQuorum, ready } from '../etcd-cluster.ts';
+import { fetchMemberStatus } from '../identity.ts';
+import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
+
+const { cluster } = await connected();
+const bucket = await ensureBucket(cluster, 'disaster');
+const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
+
+const backupHealthy = (ns: TestNamespace, expected: Parameters<typeof condition>[2] = { status: 'True' }) =>
+  condition(() => getCluster(ns, 'demo'), 'BackupHealthy', expected, SLOW);
+
+describe('after its namespace was deleted', {
+  concurrency: true,
+  skip: !cluster.local && 'needs to reach Pods',
+}, () => {
+  test(
+    'a cluster with ifExists: Restore comes back from its archive',
+    inNamespace('disaster', async (ns, t) => {
+      const spec = { replicas: 1, backup: { ...backup, continuous: {}, ifExists: 'Restore' } } as const;
+      const files = [bucket.secret('s3'), etcdCluster('demo', spec)];
+      await ns.apply(...files);
+      await ready(ns, 'demo', SLOW);
+      await waitUntilArchived(ns);
+      await using writes = await writer(ns, 'demo');
+      await pause(3_000);
+      await loseNamespace(ns);
+      const { acknowledged } = writes.stats();
+      await writes[Symbol.asyncDispose]();
+
+      await ns.apply(...files);
+      await ready(ns, 'demo', SLOW);
+      const member = await anyMember(ns);
+      const { lost } = await writes.stop(member);
+      t.diagnostic(`lost ${lost.length} of ${acknowledged} writes`);
+      assert.ok(
+        lost.length < acknowledged && (lost.at(-1)?.at ?? 0) - (lost[0]?.at ?? 0) <= 2_000,
+        JSON.stringify(lost),
+      );
+      assert.ok((await fetchMemberStatus(ns, member)).revision > 10_000_000_000n);
+      await backupHealthy(ns);
+    }),
+  );
+
+  test(
+    'a cluster without ifExists reports the earlier snapshot, and a decision brings it back',
+    inNamespace('started-empty', async (ns) => {
+      const apply = (spec: object) => ns.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: 1, ...spec }));
+      await apply({});
+      const { clusterID } = (await ready(ns, 'demo', SLOW)).status ?? {};
+      await put(ns, await anyMember(ns), 'key', 'precious');
+      await edit(ns, 'demo', { backup });
+      await backupHealthy(ns);
+
+      await loseNamespace(ns);
+      await apply({ backup });
+      await backupHealthy(ns, { status: 'False', reason: 'BackupExists', pattern: new RegExp(`${clusterID}`) });
+      assert.match(await ns.kubectl(['events', '--for', 'etcdcluster/demo', '--types=Warning']), /BackupExists/);
+      const empty = (await getCluster(ns, 'demo')).status?.clusterID;
+
+      await loseNamespace(ns);
+      await apply({ backup: { ...backup, ifExists: 'Restore' } });
+      await condition(
+        () => getCluster(ns, 'demo'),
+        'Stalled',
+        { reason: 'BackupExists', pattern: /none replaces/ },
+        SLOW,
+      );
+      const store = bucket.open();
+      const stored = await Array.fromAsync(store.list(`${ns.namespace}/demo/`)).finally(() => store.close());
+      const key = stored.filter((one) => one.key.endsWith('.db')).toSorted((a, b) => a.modified - b.modified)[0]?.key;
+      await edit(ns, 'demo', {
+        bootstrap: { restore: { source: { s3: { ...bucket.location, key } }, replaces: empty } },
+      });
+      await ready(ns, 'demo', SLOW);
+      assert.equal(await read(ns, await anyMember(ns), 'key'), 'precious');
+      await backupHealthy(ns);
+      await edit(ns, 'demo', { bootstrap: null });
+      await ready(ns, 'demo');
+      assert.ok(BigInt((await getQuorum(ns, 'demo')).status?.restored?.revisionAfter ?? 0) > 10_000_000_000n);
+    }),
+  );
+});

@@ -1,0 +1,132 @@
+/**
+ * The Kubernetes cluster is destroyed under writes and built again, twice. Only the Git repository and the bucket
+ * survive. Argo CD syncs the unchanged repository, and a real kube-apiserver gets its objects back.
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { stringify } from 'yaml';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import { apiServerObjects, connectToGuest } from '../acceptance/applications/workloads.ts';
+import { connect } from '../cluster/cluster.ts';
+import { installOperator } from '../cluster/install.ts';
+import { hostAddress } from '../cluster/layout.ts';
+import { down } from '../cluster/lifecycle.ts';
+import { type S3Server, s3Server } from '../contract/s3-process.ts';
+import { readExample } from '../e2e/application-examples.ts';
+import { condition, getCluster } from '../e2e/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
+import { reconnect, useNamespace, withDiagnostics } from '../e2e/namespace.ts';
+import { openRepository } from './repository.ts';
+
+const LONG = { deadlineMs: 600_000, everyMs: 1_000 };
+const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
+
+const buildPlatform = async () => {
+  await installOperator(await connect({ addons: ['cert-manager', 'argocd'] }));
+  const connection = await reconnect();
+  return { etcd: useNamespace(connection, 'etcd'), app: useNamespace(connection, 'control-plane') };
+};
+
+/** The examples for a shared cluster and for kube-apiserver, with an encrypted continuous backup. */
+const manifests = async ({ url, credentials }: S3Server): Promise<string> => {
+  const [cluster, user] = [await readExample('cluster.yaml'), await readExample('kube-apiserver.yaml')];
+  const s3 = { endpoint: url, bucket: 'backups', credentialsSecretRef: { name: 's3' } };
+  const destination = { s3, encryption: { keySecretRef: { name: 'backup-key' } } };
+  cluster.find<EtcdCluster>('EtcdCluster').spec.backup = {
+    schedule: '0 3 * * *',
+    ifExists: 'Restore',
+    continuous: {},
+    destination,
+  };
+  const secrets = Object.entries({
+    s3: { AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
+    'backup-key': { key: randomBytes(32).toString('base64') },
+  }).map(([name, stringData]) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, namespace: 'etcd' },
+    stringData,
+  }));
+  const objects = [...cluster.objects, ...secrets, ...user.objects, ...(await apiServerObjects())];
+  return objects.map((object) => stringify(object, { aliasDuplicateObjects: false })).join('---\n');
+};
+
+test('a rebuilt Kubernetes cluster gets its data back from the unchanged repository', async (t) => {
+  let { etcd, app } = await buildPlatform();
+  await using s3 = await s3Server({ host: hostAddress });
+  await s3.bucket('backups');
+  const repository = await openRepository(app, 'rebuild');
+  t.after(async () => {
+    await repository.remove();
+    await etcd.kubectl(['delete', 'namespaces', etcd.namespace, app.namespace, '--ignore-not-found']);
+  });
+  const commit = await repository.commit({ 'all.yaml': await manifests(s3) }, 'Add etcd and an API server');
+
+  const waitForApplication = async () => {
+    await repository.synced(commit, LONG);
+    const request = await eventually(
+      'the API server responds',
+      async () => {
+        const connected = await connectToGuest(app).catch((error) => notYet(String(error)));
+        await connected('GET', '/api/v1/namespaces/default').catch((error) => notYet(String(error)));
+        return connected;
+      },
+      LONG,
+    );
+    return request;
+  };
+  const expected = new Set<string>();
+  const rounds = async (): Promise<void> => {
+    let request = await waitForApplication();
+    for (const round of [1, 2]) {
+      await condition(() => getCluster(etcd, 'shared'), 'BackupHealthy', { status: 'True' }, LONG);
+      const acknowledged: { name: string; at: number; revision: bigint }[] = [];
+      const destroyed = pause(10_000).then(() => down());
+      for (let n = 0, isUp = true; isUp; n += 1) {
+        const name = `round-${round}-${n}`;
+        const created = await Promise.race([
+          request('POST', CONFIG_MAPS, { metadata: { name } }).catch(() => null),
+          destroyed,
+        ]);
+        if (created)
+          acknowledged.push({ name, at: performance.now(), revision: BigInt(created.metadata.resourceVersion) });
+        isUp = created !== undefined;
+        await pause(20);
+      }
+      const last = acknowledged.at(-1) ?? assert.fail('no write was acknowledged');
+
+      // The server's address went with the cluster's network.
+      await s3.kill();
+      ({ etcd, app } = await buildPlatform());
+      await s3.start();
+      const started = performance.now();
+      await repository.register(app);
+      request = await waitForApplication();
+      const seconds = Math.round((performance.now() - started) / 1_000);
+
+      const { items } = await request('GET', CONFIG_MAPS);
+      const present = new Set(items.map(({ metadata }: { metadata: { name: string } }) => metadata.name));
+      const lost = acknowledged.filter(({ name }) => !present.has(name));
+      const lostMs = Math.round(last.at - (lost[0] ?? last).at);
+      t.diagnostic(
+        `round ${round}: back ${seconds} s after the sync; lost ${lost.length} of ${acknowledged.length} writes, the last ${lostMs} ms`,
+      );
+      assert.ok(lostMs <= 2_000, `the writes of the last ${lostMs} ms are missing`);
+      assert.deepEqual(
+        [...expected].filter((name) => !present.has(name)),
+        [],
+      );
+      for (const { name } of acknowledged) if (present.has(name)) expected.add(name);
+      const next = await request('POST', CONFIG_MAPS, { metadata: { name: `after-${round}` } });
+      assert.ok(BigInt(next.metadata.resourceVersion) > last.revision, 'no revision is used again');
+    }
+    await eventually(
+      'Argo CD reports Healthy',
+      async () => assert.equal((await repository.observed()).health, 'Healthy'),
+      LONG,
+    );
+  };
+  await rounds().catch((error: unknown) => withDiagnostics(etcd, Promise.reject(error)));
+});
