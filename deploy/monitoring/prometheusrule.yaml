@@ -78,8 +78,15 @@ spec:
           annotations:
             summary: Leadership in etcd clusters changed {{ $value | humanize }} times in 15 minutes
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdleaderunstable
+        - alert: EtcdBackupExists
+          expr: max by (namespace, schedule) (etcd_operator_backup_healthy{reason="BackupExists"}) == 0
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.namespace }}/{{ $labels.schedule }} may have started empty: its backup destination holds data that it does not have"
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdbackupexists
         - alert: EtcdBackupUnhealthy
-          expr: max by (namespace, schedule, reason) (etcd_operator_backup_healthy) == 0
+          expr: max by (namespace, schedule, reason) (etcd_operator_backup_healthy{reason!="BackupExists"}) == 0
           for: 15m
           labels:
             severity: warning
@@ -99,7 +106,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The archive of {{ $labels.namespace }}/{{ $labels.schedule }} has a new gap that cannot be restored
+            summary: The archive of {{ $labels.namespace }}/{{ $labels.schedule }} has a new gap or has lost stored data
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdarchivegap
         - alert: EtcdCertificateExpiring
           expr: min by (namespace, cluster, secret) (etcd_operator_certificate_expiry_timestamp_seconds) - time() < 7 * 86400

@@ -34,7 +34,7 @@ test('docs/alerts.md has a section for each alert, and runbook_url points to it'
 test('each section of docs/alerts.md links to a runbook', async () => {
   const [, ...sections] = (await readFile(join(root, 'docs/alerts.md'), 'utf8')).split(/^## /m);
   assert.equal(sections.length, rules.length);
-  for (const section of sections) assert.match(section, /\]\(runbooks\//);
+  for (const section of sections) assert.match(section, /\]\((runbooks\/|guides\/disaster-recovery\.md)/);
 });
 
 test('the alerts use only operator metrics and labels that exist', async () => {

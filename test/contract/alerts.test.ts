@@ -120,6 +120,22 @@ const cases: readonly Case[] = [
     harmless: { etcd_operator_leader_changes_total: '0x9 3x20' },
   },
   {
+    alert: 'EtcdBackupExists',
+    problem: { 'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupExists"}': '_x10 0x20' },
+    firesAfter: 0,
+    labels: { namespace: 'shop', schedule: 'orders' },
+    summary: 'shop/orders may have started empty: its backup destination holds data that it does not have',
+    harmless: { 'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupFresh"}': '1x30' },
+  },
+  ...['StoreUnreachable', 'ArchiveOpen', 'BackupExists'].map((reason) => ({
+    alert: 'EtcdClusterDegraded',
+    problem: { [condition('Degraded', reason)]: '_x10 1x20' },
+    firesAfter: 15,
+    labels: { reason },
+    summary: `1 etcd clusters are degraded (${reason})`,
+    harmless: { [condition('Degraded', reason)]: '_x10 1x2 stale' },
+  })),
+  {
     alert: 'EtcdBackupUnhealthy',
     problem: {
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupFailed"}': '_x10 0x20',
@@ -150,7 +166,7 @@ const cases: readonly Case[] = [
     problem: { [ofSchedule('archive_last_gap_timestamp_seconds')]: '_x10 600x20' },
     firesAfter: 0,
     labels: { namespace: 'shop', schedule: 'orders' },
-    summary: 'The archive of shop/orders has a new gap that cannot be restored',
+    summary: 'The archive of shop/orders has a new gap or has lost stored data',
     harmless: { [ofSchedule('archive_last_gap_timestamp_seconds')]: '-3600x30' },
   },
   {
