@@ -17,6 +17,12 @@ export type Subject = {
   readonly details?: Details | undefined;
   /** Whether the cluster is still being created from `spec.bootstrap.restore`. */
   readonly isBootstrapRestore?: boolean | undefined;
+  /** Whether a new cluster is reading its backup destination, or restoring what it found there. */
+  readonly startsFromBackups?: boolean | undefined;
+  /** Whether the cluster has a continuous backup. */
+  readonly hasArchive?: boolean | undefined;
+  /** Whether backups have disappeared from the store. */
+  readonly hasLostBackups?: boolean | undefined;
   /** `spec.storage.size` of the EtcdCluster. */
   readonly volumeSize?: string | number | undefined;
   /** Set while a volume has not reached `volumeSize`. */

@@ -1,6 +1,6 @@
 /** Suggested commands for problems with continuous backup. */
 import { archiverSelector } from '../cluster/archive.ts';
-import { type Action, type ActionBuilder, editField, type Kubectl, listSnapshots } from './actions.ts';
+import { type Action, type ActionBuilder, combine, editField, type Kubectl, listSnapshots } from './actions.ts';
 
 export const showArchiverLogs: ActionBuilder = ({ cluster }, kubectl) => [
   {
@@ -46,3 +46,41 @@ export const chooseAnotherTarget: ActionBuilder = (subject, kubectl) => {
     },
   ];
 };
+
+const listStore =
+  (purpose: string): ActionBuilder =>
+  ({ cluster }, kubectl) => [
+    { purpose: `${purpose}. This command changes nothing`, command: kubectl(`etcd restore ${cluster}`) },
+  ];
+
+/** A cluster that starts from its own backups has no source in its spec that could be corrected. */
+export const unlessStartingFromBackups =
+  (otherwise: ActionBuilder): ActionBuilder =>
+  (subject, kubectl) =>
+    (subject.startsFromBackups === true
+      ? combine(
+          editField(
+            'spec.backup.destination',
+            'if its address, credentials and encryption keys are those of the earlier cluster, fix the store or Secret and the cluster continues automatically. Otherwise, correct',
+          ),
+          listStore('list what the destination holds, with the edits that choose other data'),
+        )
+      : otherwise)(subject, kubectl);
+
+export const decideAboutBackups: ActionBuilder = (subject, kubectl) =>
+  combine(
+    listStore('list what the destination holds, with the command or edit that restores it'),
+    editField(
+      'spec.backup.ifExists to Ignore',
+      subject.startsFromBackups === true ? 'only to start without that data, set' : 'only to give up that data, set',
+    ),
+  )(subject, kubectl);
+
+export const closeOriginal: ActionBuilder = listStore(
+  'pause the cluster that still writes to the archive with replicas: 0, or delete it; this one then continues automatically. If it no longer exists and the source has closed: true, use latest: true instead, which may lack its last writes. To see whether a history in the backup destination is closed, list them',
+);
+
+export const resetRootPassword: ActionBuilder = editField(
+  'spec.auth.resetRootPasswordOnRestore: true',
+  'if the root password of the restored data is lost, give root the one from the Secret: set',
+);

@@ -116,8 +116,7 @@ export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
     },
     { purpose: 'or free up space. First check which keys use it', command: kubectl(`etcd space ${cluster}`) },
     {
-      purpose:
-        'only if the application no longer needs them, delete keys. Take a snapshot first, because there is no other way to get them back',
+      purpose: `only if the application no longer needs them, delete keys. Take a snapshot first, ${subject.hasArchive === true ? 'to keep them for longer than the continuous backup does' : 'because there is no other way to get them back'}`,
       command: `${write} del PREFIX --prefix`,
     },
     {
@@ -125,6 +124,14 @@ export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
         'then compact to permanently discard deleted keys and old revisions. Current values are kept, and watches that lag behind must restart',
       command: `${write} compact --physical "$(${read} get / -w fields | sed -n 's/^"Revision" : //p')"`,
     },
+    ...(subject.hasArchive === true
+      ? [
+          {
+            purpose: `or, if the data was written by mistake, find the revision before it and restore that with kubectl etcd restore ${cluster} --at REVISION, which loses all later writes`,
+            command: kubectl(`etcd history ${cluster}`),
+          },
+        ]
+      : []),
   ];
 };
 

@@ -4,16 +4,18 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
+import { isArchiveSuspended, observedArchive } from '../cluster/archive.ts';
 import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
-import type { Cause, State } from '../cluster/health.ts';
+import { type Cause, causeOf, mergeConditions, type State } from '../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCauses, type ObservedCluster } from '../cluster/observed.ts';
-import { restoreRemarks } from '../cluster/restore-remarks.ts';
+import { type RestoreRemark, restoreRemarks } from '../cluster/restore-remarks.ts';
 import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../cluster/status.ts';
 import { membersToWaitFor } from '../cluster/unreachable.ts';
 import type { UserStatus } from '../cluster/users.ts';
 import { duration } from '../util/terminal.ts';
-import { type Action, type Kubectl, WATCH_PURPOSE } from './actions.ts';
+import { type Action, type Kubectl, type Subject, WATCH_PURPOSE } from './actions.ts';
 import { describeReason, type Remedy, remedyFor } from './advice.ts';
+import { resetRootPassword, takeSnapshot } from './archive-actions.ts';
 import { USERS_PAGE } from './explain-user.ts';
 
 export type MemberProblem = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
@@ -165,6 +167,52 @@ const LOST_DATA = new Set<string>([
 const findAffectedMember = (cause: Cause, troubles: readonly MemberProblem[]): MemberProblem | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
+/** What the search found takes precedence over spec.bootstrap.restore, which is not read until the search succeeds. */
+const startsFromBackups = ({ quorum }: ObservedCluster): boolean => {
+  const { spec, status: { clusterID, backupSearch: search } = {} } = ifKnown(quorum) ?? {};
+  const usesSource =
+    spec?.restore !== undefined && search !== undefined && (search.source ?? search.reason) === undefined;
+  return clusterID === undefined && (search?.source !== undefined || (spec?.backup !== undefined && !usesSource));
+};
+
+/** The failures of a restore that may mean that the current data has no backup either. */
+const BACKUP_GONE = new Set<string>([
+  'ArchiveDamaged',
+  'ArchiveTargetUnavailable',
+  'SnapshotDamaged',
+  'SnapshotMissing',
+] satisfies Reason[]);
+
+const restoreRemedy = ({ cause = '', purpose, command }: RestoreRemark, about: Subject, kubectl: Kubectl): Remedy => ({
+  actions: [
+    ...(BACKUP_GONE.has(cause) ? takeSnapshot(about, kubectl) : []),
+    ...(cause === ('AuthCredentialsRejected' satisfies Reason) ? resetRootPassword(about, kubectl) : []),
+    { purpose, command: kubectl(command) },
+  ],
+});
+
+/** What needs a decision about backups although the cluster is healthy or paused, or reports something worse first. */
+const backupRemarks = (observed: ObservedCluster, { waitsFor }: ClusterStatus): Cause[] => {
+  const etcdCluster = ifKnown(observed.etcdCluster);
+  const conditions = [...mergeConditions(etcdCluster, ifKnown(observed.quorum)).values()];
+  const other = etcdCluster?.status?.backups?.otherHistory;
+  const causes: Cause[] = [
+    ...(other === undefined
+      ? []
+      : [
+          {
+            reason: 'BackupExists',
+            message: `the backup destination also holds the data of cluster ${other.clusterID}`,
+          },
+        ]),
+    ...conditions.filter(({ reason }) => reason === 'BackupExists' || reason === 'ArchiveOpen').map(causeOf),
+    ...(etcdCluster?.spec.backup?.suspend === true || isArchiveSuspended(observed)
+      ? [{ reason: 'ScheduleSuspended', message: 'spec.backup.suspend is true, so new writes are not backed up' }]
+      : []),
+  ];
+  return unique(causes, ({ reason }) => reason).filter(({ reason }) => reason !== waitsFor?.reason);
+};
+
 const collectRemedies = (
   observed: ObservedCluster,
   status: ClusterStatus,
@@ -187,6 +235,9 @@ const collectRemedies = (
     volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
     smallestVolumeSize: ifKnown(observed.etcdCluster)?.status?.smallestVolumeSize,
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
+    startsFromBackups: startsFromBackups(observed),
+    hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),
+    hasLostBackups: observedArchive(observed)?.lastLossTime !== undefined,
   };
   const memberRemedy = (memberProblem: MemberProblem): Remedy =>
     remedyFor(memberProblem.reason, { ...about, ...memberProblem }, kubectl);
@@ -236,12 +287,14 @@ export const buildExplanation = (
   const operatorProblem = runtimeProblem(observed.now, ifKnown(causes.runtimeSeenAt));
   const about = { cluster: name, serving: status.serving };
   const unreadyUsers = status.users?.filter(({ ready }) => !ready) ?? [];
+  const aboutBackups = backupRemarks(observed, status);
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...restoreRemarks(observed).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
+    ...restoreRemarks(observed).map((remark) => restoreRemedy(remark, about, kubectl)),
     ...withSuspension(status, collectRemedies(observed, status, troubles, kubectl), kubectl),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),
     ...placementRemedies(status, kubectl),
+    ...aboutBackups.map(({ reason }) => remedyFor(reason, about, kubectl)),
   ];
   const consents = recoveryOptions(waitsFor?.details);
   return {
@@ -264,10 +317,11 @@ export const buildExplanation = (
     }),
     troubles,
     ...(unreadyUsers.length === 0 ? {} : { unreadyUsers }),
-    remarks: status.remarks,
+    remarks: [...status.remarks, ...aboutBackups],
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
-      ({ command }) => command,
+      // Several fields may need an edit, and one must not hide another.
+      ({ command, purpose }) => (command === kubectl(`edit etcdcluster ${name}`) ? purpose : command),
     ).slice(0, MAX_ACTIONS),
     consents,
     unheard: membersToWaitFor(observed, troubles, consents),

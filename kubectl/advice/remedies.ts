@@ -34,10 +34,14 @@ import {
 } from './actions.ts';
 import {
   chooseAnotherTarget,
+  closeOriginal,
   compareMemberHashes,
+  decideAboutBackups,
   describeArchiver,
+  resetRootPassword,
   showArchiverLogs,
   takeSnapshot,
+  unlessStartingFromBackups,
 } from './archive-actions.ts';
 import {
   checkGrowth,
@@ -62,6 +66,7 @@ import {
 const ARCHIVE = 'docs/runbooks/archive-unhealthy.md';
 const SCALING = 'docs/guides/scaling-and-updates.md';
 const DELETION = 'docs/guides/deletion.md';
+const DISASTER = 'docs/guides/disaster-recovery.md';
 const EXTERNAL = 'docs/guides/external-access.md';
 const DATA = 'docs/runbooks/data-corruption.md';
 const PODS = 'docs/runbooks/pod-not-running.md';
@@ -386,17 +391,21 @@ const GROUPS = [
   // Restores and snapshots
   { reasons: ['RestoreBlocked'], suggest: combine(bringNodesBack, describeRestores), page: RESTORES },
   {
-    reasons: [
-      'Restoring',
-      'RestoreWaiting',
-      'RestoreVerifying',
-      'RestoreRefused',
-      'RestoreFailed',
-      'RestoreComplete',
-      'SnapshotNotOpened',
-    ],
+    reasons: ['Restoring', 'RestoreWaiting', 'RestoreVerifying', 'RestoreRefused', 'RestoreFailed', 'RestoreComplete'],
     suggest: combine(watch, describeRestores),
     page: RESTORES,
+  },
+  {
+    reasons: ['SnapshotNotOpened'],
+    suggest: unlessStartingFromBackups(combine(watch, describeRestores)),
+    page: RESTORES,
+  },
+  { reasons: ['BackupExists'], suggest: decideAboutBackups, page: DISASTER },
+  { reasons: ['ArchiveOpen'], suggest: closeOriginal, page: `${DISASTER}#a-cluster-waits-before-it-starts` },
+  {
+    reasons: ['ScheduleSuspended'],
+    suggest: editField('spec.backup.suspend', 'to resume backups, remove'),
+    page: SNAPSHOTS,
   },
   {
     reasons: ['BackupFailed', 'BackupBlocked', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
@@ -410,7 +419,6 @@ const GROUPS = [
       'LastSnapshotMissing',
       'LastSnapshotTaken',
       'BackupPending',
-      'ScheduleSuspended',
       'ScheduleInvalid',
       'ProofRunning',
       'ProofWaiting',
@@ -431,7 +439,7 @@ const GROUPS = [
       'StoreUnreachable',
       'StoreRefused',
     ],
-    suggest: checkStore,
+    suggest: unlessStartingFromBackups(checkStore),
     page: SNAPSHOTS,
   },
 
@@ -446,7 +454,9 @@ const GROUPS = [
       'SnapshotFormatUnsupported',
       'SnapshotKeyUnusable',
     ],
-    suggest: combine(listSnapshots, editField('the snapshot to restore, if it is specified')),
+    suggest: unlessStartingFromBackups(
+      combine(listSnapshots, editField('the snapshot to restore, if it is specified')),
+    ),
     page: SNAPSHOTS,
   },
 
@@ -463,8 +473,20 @@ const GROUPS = [
     page: ARCHIVE,
   },
   { reasons: ['ArchiveDiffers'], suggest: combine(compareMemberHashes, listSnapshots), page: ARCHIVE },
-  { reasons: ['ArchiveDamaged'], suggest: combine(chooseAnotherTarget, takeSnapshot), page: ARCHIVE },
-  { reasons: ['ArchiveTargetUnavailable'], suggest: chooseAnotherTarget, page: ARCHIVE_GUIDE },
+  {
+    reasons: ['ArchiveDamaged'],
+    suggest: unlessStartingFromBackups((subject, kubectl) =>
+      (subject.hasLostBackups === true
+        ? combine(takeSnapshot, chooseAnotherTarget)
+        : combine(chooseAnotherTarget, takeSnapshot))(subject, kubectl),
+    ),
+    page: ARCHIVE,
+  },
+  {
+    reasons: ['ArchiveTargetUnavailable'],
+    suggest: unlessStartingFromBackups(chooseAnotherTarget),
+    page: ARCHIVE_GUIDE,
+  },
 
   // Certificates and passwords
   {
@@ -490,10 +512,19 @@ const GROUPS = [
       'KeyMismatch',
       'CaMismatch',
       'CaChangedAtOnce',
-      'AuthCredentialsRejected',
       'PasswordEndsWithNewline',
     ],
     suggest: showSecretRefs,
+    page: ROTATION,
+  },
+  {
+    reasons: ['AuthCredentialsRejected'],
+    suggest: (subject, kubectl) => [
+      ...showSecretRefs(subject, kubectl),
+      ...(subject.isBootstrapRestore === true || subject.startsFromBackups === true
+        ? resetRootPassword(subject, kubectl)
+        : []),
+    ],
     page: ROTATION,
   },
   { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], suggest: combine(watch, showSecretRefs), page: ROTATION },

@@ -45,12 +45,17 @@ export const formatReach = ({ windows = [], needsBase, sizeBytes }: Partial<Arch
   return `restorable from ${ago(now, oldest.from)} ${gaps.join(', ') || 'without gaps'}${size}`;
 };
 
+const LOSS_VISIBLE_MS = 86_400_000;
+
 export const archiveText = (page: Page, archive: Partial<ArchiveStatus> | undefined, now: number): string[] => {
   if (archive === undefined) return [];
-  const { damaged = [] } = archive;
-  const tone = isArchiving(archive) ? undefined : 'warn';
+  const { damaged = [], finalRevision, lastLossTime } = archive;
+  const tone = isArchiving(archive) || finalRevision !== undefined ? undefined : 'warn';
+  const end = finalRevision === undefined ? formatLag(archive, now) : `closed at revision ${finalRevision}`;
+  const loss = `stored backups were found missing ${ago(now, lastLossTime)}; kubectl etcd restore lists what is left`;
   return [
-    ...labelled(page, 'Archive', [`${formatReach(archive, now)}, ${formatLag(archive, now)}`], tone),
+    ...labelled(page, 'Archive', [`${formatReach(archive, now)}, ${end}`], tone),
+    ...(now - Date.parse(lastLossTime ?? '') < LOSS_VISIBLE_MS ? labelled(page, '', [loss], 'bad') : []),
     ...(damaged.length === 0 ? [] : labelled(page, '', [`damaged: ${damaged.join(', ')}`], 'bad')),
   ];
 };

@@ -22,7 +22,7 @@ export const observedArchive = ({ schedule, etcdCluster }: Observed): Partial<Ar
   return copied ?? (cluster?.spec.backup?.continuous && {});
 };
 
-export const ARCHIVING_SUSPENDED = 'Archiving is suspended, so later writes are not archived.';
+export const ARCHIVING_SUSPENDED = 'Archiving is suspended by spec.backup.suspend, so later writes are not archived.';
 
 export const isArchiveSuspended = ({ schedule, etcdCluster }: Observed): boolean => {
   const backup = (schedule && ifKnown(schedule)?.spec) ?? ifKnown(etcdCluster)?.spec.backup;

@@ -10,6 +10,8 @@ const FAILURE_VISIBLE_MS = 3_600_000;
 
 export type RestoreRemark = {
   readonly remark: Cause;
+  /** The reason of the EtcdRestore's own condition. */
+  readonly cause: string | undefined;
   readonly purpose: string;
   /** The arguments for kubectl. */
   readonly command: string;
@@ -29,6 +31,7 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
             reason,
             message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not started'}`,
           },
+          cause: conditions[0]?.reason,
           purpose,
           command,
         },
