@@ -5,6 +5,8 @@ export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight
 export * as hashes from '../runtime/controllers/template-hash.ts';
 export {
   agentSettings,
+  BACKUPS_EXEC,
+  backupsPod,
   downloadPod,
   HISTORY_EXEC,
   historyPod,
@@ -17,5 +19,6 @@ export { COREOS_VERSION } from './conversion/coreos/objects.ts';
 export { convert as convertObjects, OLD_VERSION } from './conversion/objects.ts';
 export { migrateClusters } from './migration/migrate.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
+export { describeStore } from './simulate/histories.ts';
 export { simulateResume } from './simulate/resume.ts';
 export { type ClusterInput, RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';

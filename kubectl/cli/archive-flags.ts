@@ -23,6 +23,7 @@ export const parseTimeFlag = (flag: string, text: string, now: number, formats =
 
 export const parseAtFlag = (text: string, now: number): ArchiveTarget => {
   if (text === 'latest') return { latest: true };
+  if (text === 'closed') return { closed: true };
   if (isRevision(text)) return { revision: text };
-  return { time: parseTimeFlag('--at', text, now, `latest, a revision, ${TIME_FORMATS}`) };
+  return { time: parseTimeFlag('--at', text, now, `latest, closed, a revision, ${TIME_FORMATS}`) };
 };

@@ -143,11 +143,13 @@ const withAdoptedPods = async (
   );
 };
 
+/** @param missing whether a cluster that does not exist is accepted, or else a hint for the error */
 export const readCluster = async (
   reader: Reader,
   namespace: string,
   name: string,
   now: () => number,
+  missing: { readonly isAccepted?: boolean; readonly hint?: string } = {},
 ): Promise<ObservedCluster> => {
   const { kube, signal, deadlineMs } = reader;
   const options = { signal, deadlineMs };
@@ -170,13 +172,14 @@ export const readCluster = async (
     list(resources.etcdrestores, 'whether a restore is in progress'),
     list(resources.etcdsnapshotschedules, 'the current state of continuous backup'),
   ]);
-  if (!etcdCluster.known && !quorum.known) {
+  if (!etcdCluster.known && !quorum.known && missing.isAccepted !== true) {
     throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
   }
-  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined) {
+  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined && missing.isAccepted !== true) {
     // A cluster that is new or that a policy has rejected has no EtcdQuorum.
     if (!etcdCluster.known) throw new CommandError(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}.`);
-    throw await notFoundError(reader, namespace, name);
+    const error = await notFoundError(reader, namespace, name);
+    throw missing.hint === undefined ? error : new CommandError(`${error.message}\n${missing.hint}`);
   }
   return {
     name,
@@ -188,6 +191,7 @@ export const readCluster = async (
     pods: await withAdoptedPods(reader, namespace, pods, adoptedMembers(ifKnown(quorum))),
     snapshots: filterByCluster(name, snapshots),
     restores: filterByCluster(name, restores),
+    schedules: filterByCluster(name, schedules),
     schedule: schedules.known
       ? known(findContinuousSchedule(schedules.value.filter(({ spec }) => spec.clusterRef.name === name)))
       : schedules,

@@ -43,6 +43,7 @@ export type ObservedCluster = {
   readonly restores: Read<readonly EtcdRestore[]>;
   /** The EtcdSnapshotSchedule that has the cluster's continuous backup. */
   readonly schedule?: Read<EtcdSnapshotSchedule | undefined>;
+  readonly schedules?: Read<readonly EtcdSnapshotSchedule[]>;
   /** Read only by commands that show users, because it takes a list across all namespaces. */
   readonly users?: ObservedUsers;
 };

@@ -186,6 +186,11 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
         downgradeTarget: target,
       }));
     }
+    case 'UnblockWrites': {
+      if (observed.quorum === undefined) return undefined;
+      const { writesBlockedAt: _, ...status } = observed.quorum.status;
+      return { ...observed, quorum: { ...observed.quorum, status } };
+    }
     case 'EnableAuth':
     case 'DisableAuth':
       return withAuthEnabled(observed, step.do === 'EnableAuth');

@@ -9,8 +9,13 @@ type Backup = Pick<EtcdSnapshotScheduleSpec, 'destination' | 'continuous'> | und
 /** New credentials or keys do not move the archive. */
 const address = (backup: Backup): unknown => {
   const { s3, pvc } = backup?.destination ?? {};
-  return s3 === undefined ? pvc : [s3.endpoint, s3.bucket, s3.key ?? ''];
+  return s3 === undefined ? (pvc ?? null) : [s3.endpoint, s3.bucket, s3.key ?? ''];
 };
+
+export const isSameAddress = (a: Backup, b: Backup): boolean => equalJson(address(a), address(b));
+
+export const CLOSES_ARCHIVE =
+  'before the members stop, writes are blocked until the archive is closed with its final revision, for up to a minute';
 
 export const archiveRemarks = (current: Backup, desired: Backup): string[] => {
   const [before, after] = [current?.continuous, desired?.continuous];
@@ -19,7 +24,7 @@ export const archiveRemarks = (current: Backup, desired: Backup): string[] => {
       ? []
       : ['an archiver Pod starts, and point-in-time recovery is possible from its first base snapshot on'];
   if (after === undefined) return ['continuous backup stops. The archive stays in the store until you delete it'];
-  if (!equalJson(address(current), address(desired)))
+  if (!isSameAddress(current, desired))
     return ['continuous backup moves to the new destination. The existing archive is neither copied nor deleted'];
   const [kept, keeps] = [before, after].map(({ keepFor = DEFAULT_KEEP_FOR }) => keepFor);
   return (parseAgeMs(keeps) ?? 0) < (parseAgeMs(kept) ?? 0)

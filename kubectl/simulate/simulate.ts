@@ -23,7 +23,7 @@ import { listSuccessors, type Successors } from '../../runtime/core/successors.t
 import type { Installed, Simulated, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { applyMembershipChange, applyStep } from './apply-step.ts';
-import { archiveRemarks } from './archive.ts';
+import { archiveRemarks, CLOSES_ARCHIVE } from './archive.ts';
 import {
   copyCluster,
   type Hashes,
@@ -223,7 +223,10 @@ export const simulate = (
   );
   // The rendered schedule includes what policies add to spec.backup.
   const backup = ({ objects }: Rendered) => (objects[SCHEDULE_KEY] as EtcdSnapshotSchedule | undefined)?.spec;
-  const remarks = archiveRemarks(backup(before), backup(first));
+  const { continuous, suspend } = backup(first) ?? {};
+  // The copy has no archiver, so the planner never closes the archive in the simulation.
+  const closes = continuous !== undefined && suspend !== true && run.steps.some((step) => step.do === 'StopMember');
+  const remarks = [...archiveRemarks(backup(before), backup(first)), ...(closes ? [CLOSES_ARCHIVE] : [])];
   return { ...omitUndefined({ refusal }), ...run, remarks, objects: diffObjects(before.objects, first.objects) };
 };
 
@@ -233,7 +236,11 @@ export const simulateNew = (
   name: string,
   namespace: string,
   spec: EtcdClusterSpec,
-): Simulated & { readonly members: readonly EtcdMember[]; readonly quorum: EtcdQuorum | undefined } => {
+): Simulated & {
+  readonly members: readonly EtcdMember[];
+  readonly quorum: EtcdQuorum | undefined;
+  readonly backup: EtcdSnapshotSchedule['spec'] | undefined;
+} => {
   const { objects, problems, refusal } = render(steps, { name, namespace, namespaceLabels, spec }, policies);
   const [problem] = problems;
   const why = refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
@@ -244,5 +251,6 @@ export const simulateNew = (
     objects: diffObjects({}, objects),
     members: Object.values(objects).filter(isMember),
     quorum: objects[QUORUM_KEY] as EtcdQuorum | undefined,
+    backup: (objects[SCHEDULE_KEY] as EtcdSnapshotSchedule | undefined)?.spec,
   };
 };

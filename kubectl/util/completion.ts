@@ -73,7 +73,11 @@ const parseWords = (words: readonly string[], flags: readonly Flag[]): ParsedWor
 const flagValueCandidates = (flag: Flag): Completion['candidates'] => {
   if (flag.choices !== undefined) return flag.choices.map((word) => ({ word }));
   const name = longName(flag);
-  if (name === 'at') return [{ word: 'latest', what: 'or a time, an age such as 5m, or a revision' }];
+  if (name === 'at')
+    return [
+      { word: 'latest', what: 'or a time, an age such as 5m, or a revision' },
+      { word: 'closed', what: 'the final revision of a paused or deleted cluster' },
+    ];
   if (name === 'cluster-id') return 'histories';
   return name === 'namespace' ? 'namespaces' : name === 'kubeconfig' ? 'files' : [];
 };

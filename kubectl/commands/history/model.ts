@@ -49,7 +49,7 @@ const suggestRestore = (
   const before = ({ revision }: HistoryEntry): number => Number(revision) - 1;
   const canUndo = (entry: HistoryEntry): boolean =>
     windows.some((one) => Number(one.fromRevision) <= before(entry) && before(entry) <= Number(one.toRevision)) &&
-    findTargetBlocker(observed, { revision: String(before(entry)), clusterID }, kubectl) === undefined;
+    findTargetBlocker(observed, { revision: String(before(entry)), clusterID }, undefined, kubectl) === undefined;
   const example = entries
     .filter(canUndo)
     .sort((a, b) => a.deletes - b.deletes)

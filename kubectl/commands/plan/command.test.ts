@@ -297,6 +297,28 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
     }
   });
 
+  it('says what a new cluster does about earlier backups', async () => {
+    const backup = { schedule: '@daily', destination: { pvc: { claimName: 'backups' } } };
+    for (const [ifExists, expected] of [
+      [undefined, /starts empty even if its destination holds backups/],
+      ['Restore', /it restores the newest data/],
+      ['Wait', /it waits for your decision/],
+      ['Ignore', /starts empty and gives up any backups/],
+    ] as const)
+      assert.match(
+        (await planFile({ backup: { ...backup, ...(ifExists && { ifExists }) } })).output.replaceAll(/\s+/g, ' '),
+        expected,
+      );
+  });
+
+  it('resumes a cluster whose writes were blocked to close its archive', async () => {
+    await bootstrap({});
+    const [quorum] = harness.store.list(resources.etcdquorums) as { status?: object }[];
+    const status = { ...quorum?.status, writesBlockedAt: '2026-01-01T00:00:00Z' };
+    harness.store.put(resources.etcdquorums, JSON.parse(JSON.stringify({ ...quorum, status })));
+    assert.doesNotMatch((await runPlan(`${CLUSTER} replicas=5`)).output, /cannot simulate/);
+  });
+
   it('shows that orphaned members are adopted', async () => {
     const clusterID = await bootstrap({});
     harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');

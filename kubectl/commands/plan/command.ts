@@ -128,6 +128,25 @@ const findOrphaned = async (reader: Reader, { name, namespace }: ClusterRef): Pr
   );
 };
 
+const RESTORE_WITH_VOLUMES =
+  'spec.bootstrap.restore is not restored, because the volumes exist. If the deleted cluster had the same source, or that is unknown, the cluster resumes with a Warning. Otherwise it is refused with ReturnRefused';
+
+/** What a new cluster does about earlier backups in its destination, which `plan` does not read. */
+const describeStart = (ifExists: string | undefined, hasSource: boolean): string => {
+  const first = 'the cluster does not start until its backup destination has been read';
+  const list = 'To list the backups: kubectl etcd restore -f FILE';
+  if (ifExists === 'Ignore')
+    return `${first}. It then starts ${hasSource ? 'from spec.bootstrap.restore' : 'empty'} and gives up any backups there`;
+  if (hasSource) {
+    const repeated = ifExists === 'Restore' ? ', or restores that data if the source has been restored before' : '';
+    return `${first}. If spec.bootstrap.restore would discard other data there, it waits with BackupExists${repeated}. ${list}`;
+  }
+  if (ifExists === undefined)
+    return `spec.backup.ifExists is not set, so the cluster starts empty even if its destination holds backups. ${list}`;
+  const then = ifExists === 'Restore' ? 'it restores the newest data' : 'it waits for your decision with BackupExists';
+  return `${first}. If that holds backups, ${then}; otherwise it starts empty. ${list}`;
+};
+
 /** Builds the plan for an EtcdCluster that has no bootstrapped cluster yet. `isKnown` is set if it is already applied. */
 const planNewCluster = async (
   ref: ClusterRef,
@@ -138,7 +157,7 @@ const planNewCluster = async (
 ): Promise<PlanResult> => {
   const { simulateNew, simulateResume } = await import('../../lazy.ts');
   const { name, namespace } = ref;
-  const { members, quorum, ...simulated } = simulateNew(installed, name, namespace, desired);
+  const { members, quorum, backup, ...simulated } = simulateNew(installed, name, namespace, desired);
   const plain = { ...simulated, remarks: [], notShown: [] };
   if (simulated.refusal !== undefined || quorum === undefined) return { outcome: 'Refused', ...plain };
   const orphaned = isKnown ? undefined : await findOrphaned(reader, ref);
@@ -151,10 +170,8 @@ const planNewCluster = async (
   if (resumed !== undefined) {
     if (resumed.stops !== undefined) return { outcome: 'Stops', ...plain, ...resumed };
     const remarks = [
-      ...(desired.bootstrap?.restore === undefined
-        ? []
-        : ['spec.bootstrap.restore is ignored, because the volumes exist']),
-      `to start empty instead, first delete the PersistentVolumeClaims with the label ${LABELS.retained}=${name}`,
+      ...(desired.bootstrap?.restore === undefined ? [] : [RESTORE_WITH_VOLUMES]),
+      `to ${quorum.spec.restore === undefined && (backup?.ifExists ?? 'Ignore') === 'Ignore' ? 'start empty' : 'start from a backup'} instead, first delete the PersistentVolumeClaims with the label ${LABELS.retained}=${name}`,
     ];
     return { outcome: 'Resumes', ...plain, ...resumed, remarks };
   }
@@ -166,9 +183,12 @@ const planNewCluster = async (
     ...omitUndefined({ makes }),
     ...plain,
     notShown: missingIn([orphaned?.known === false ? orphaned : retained]),
-    remarks: isKnown
-      ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
-      : [],
+    remarks: [
+      ...(isKnown
+        ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
+        : []),
+      ...(backup === undefined ? [] : [describeStart(backup.ifExists, quorum.spec.restore !== undefined)]),
+    ],
   };
 };
 

@@ -35,7 +35,7 @@ const NO_SOURCE: Cleared<RecoverySpec['source']> = {
   skipHashCheck: null,
   archive: null,
 };
-const NO_TARGET: Cleared<ArchiveTarget> = { time: null, revision: null, latest: null, clusterID: null };
+const NO_TARGET: Cleared<ArchiveTarget> = { time: null, revision: null, latest: null, closed: null, clusterID: null };
 
 /** A merge patch would keep the fields of an earlier recovery, such as another store or history, so it clears them. */
 const recoveryPatch = ({ source, ...recovery }: RecoverySpec) => ({

@@ -62,7 +62,7 @@ const captureOutput = async (ctx: CommandContext, command: Command, name: string
   try {
     await command.run(
       { ...ctx, page, output: 'text', print: capture, printError: capture },
-      { name, rest: [], options: {} },
+      { name, rest: [], options: { store: false } },
     );
     return { path, content: known(`${lines.join('\n')}\n`) };
   } catch (error) {

@@ -29,7 +29,11 @@ describe('kubectl etcd restore --at', () => {
   it('rejects ambiguous or contradictory input', async () => {
     const api = archivedCluster();
     for (const at of ['', '0', '007', '09:14', '2026-01-01', '5M', '-5m', '1.5h', '5m5m', '1'.repeat(16)])
-      await assert.rejects(runAs(api, restore, to(at)), /expected latest, a revision, a time with its zone/, at);
+      await assert.rejects(
+        runAs(api, restore, to(at)),
+        /expected latest, closed, a revision, a time with its zone/,
+        at,
+      );
     for (const [args, error] of [
       [to('2026-01-01T00:20:00'), /no time zone/],
       [to('2026-02-30T00:00:00Z'), /no such date/],
@@ -55,7 +59,10 @@ describe('kubectl etcd restore --at', () => {
     for (const other of [to('4m'), to('5m', { clusterId: 'c0' }), to('latest')])
       assert.match((await runAs(api, restore, other, { now })).output, /already being restored, from its archive at/);
     const complete = () =>
-      api.store.put(resources.etcdrestores, json({ ...restores(api)[0], status: { phase: 'Complete' } }));
+      api.store.put(
+        resources.etcdrestores,
+        json({ ...restores(api)[0], status: { phase: 'Complete', before: { revision: '200' } } }),
+      );
     const { code, output } = await runAs(api, restore, to('5m'), { now, whileWaiting: [complete] });
     assert.deepEqual([code, sources(api)], [0, [{ archive: { time: minute(25) } }]]);
     assert.match(output, /kubectl etcd restore demo --at latest --cluster-id c1\n$/);
@@ -87,6 +94,13 @@ describe('kubectl etcd restore --at', () => {
       const { output } = await runAs(api, restore, args);
       assert.equal(sources(api).length, 1, output);
     }
+  });
+
+  it('accepts closed only for another history, because a running cluster has not closed its own', async () => {
+    const api = archivedCluster();
+    assert.match((await runAs(api, restore, to('closed'))).output, /is not closed while it runs/);
+    assert.match((await runAs(api, restore, to('closed', { clusterId: 'c0' }))).output, /the final revision of/);
+    assert.deepEqual(sources(api), [{ archive: { closed: true, clusterID: 'c0' } }]);
   });
 
   it('restores an earlier history while confirming the loss of the current one', async () => {

@@ -16,8 +16,18 @@ import { memberPodCommand, selectEtcdctlTarget } from '../../cluster/etcdctl-pod
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { isRelativeTime } from '../../util/time-argument.ts';
 import { timestampedName } from '../snapshot/model.ts';
+import { readStore } from '../snapshot/read-store.ts';
+import { MANIFEST_HINT, readManifest, STORE_LISTING_OPTIONS } from '../snapshot/store-flags.ts';
+import { isRuledOut } from './archive-target.ts';
 import { isFileURI } from './file-source.ts';
-import { type ClusterRestore, followRestore, parseLatestRevision, planRestore, type RestoreRequest } from './model.ts';
+import {
+  type ClusterRestore,
+  findActiveRestore,
+  followRestore,
+  parseLatestRevision,
+  planRestore,
+  type RestoreRequest,
+} from './model.ts';
 import { restoreText } from './text.ts';
 
 const kind = resources.etcdrestores as Resource<EtcdRestore>;
@@ -56,36 +66,56 @@ const parsePointInTime = (
 export const restore: Command = {
   name: 'restore',
   summary: 'Restore a running cluster from a snapshot or to a point in time',
-  argument: { name: '<name>', description: 'Name of the EtcdCluster' },
+  argument: { name: '[name]', description: 'Name of the EtcdCluster (omit with -f)' },
   second: {
     name: '[snapshot]',
     description: 'Name of the EtcdSnapshot, or URI of a file (omit to list what can be restored)',
     names: 'snapshots',
   },
   options: [
-    { flags: '--at <target>', description: 'Restore from the continuous backup to a time, age, revision or "latest"' },
+    {
+      flags: '--at <target>',
+      description: 'Restore from the continuous backup to a time, age, revision, "latest" or "closed"',
+    },
     CLUSTER_ID_OPTION,
     { flags: '--yes', description: 'Accept the data loss without prompting' },
     {
       flags: '--skip-hash-check',
       description: "Accept a file without a hash, such as a copy of a member's member/snap/db",
     },
+    { flags: '--decrypt', description: 'Decrypt the file with the keys of spec.backup.destination' },
+    ...STORE_LISTING_OPTIONS,
   ],
   helpFooter: `
+Without a snapshot or target, a temporary Pod lists what the backup destination holds.
+
 A file is pvc://CLAIM/PATH or s3://BUCKET/KEY, and may be compressed with gzip.
 For S3, the endpoint and credentials are those of spec.backup.destination.
 
 A target is a time with its zone (2026-12-24T09:14:00Z), an age (90s, 5m, 1h30m),
-a revision (90412) or latest. With --at, a URI names the directory of another archive.
+a revision (90412), latest, or closed for the final revision of a paused or deleted cluster.
+With --at, a URI names the directory of another archive.
 ${TASK_CODES_TEXT}`,
   run: task<ClusterRestore>({
     prepare: async (ctx, args, startedAt) => {
-      const { name = '', rest, options } = args;
+      const { rest, options } = args;
       const pointInTime = parsePointInTime(args, startedAt);
+      const { target } = pointInTime;
+      const isListing = rest[0] === undefined && target === undefined;
+      if (options.filename !== undefined && !isListing)
+        throw new CommandError('-f only lists the backups. Omit it to restore a running cluster.');
+      if (options.decrypt === true && !isFileURI(rest[0] ?? ''))
+        throw new CommandError('--decrypt requires the URI of a file.');
+      const file = await readManifest(ctx, args);
+      const name = file?.metadata.name ?? args.name;
+      if (name === undefined) throw new CommandError('Specify the name of an EtcdCluster, or its manifest with -f.');
       const connection = await ctx.connect();
       const { kube, namespace, kubectl } = connection;
       const reader = createReader(connection, ctx);
-      const observed = await readCluster(reader, namespace, name, ctx.now);
+      const observed = await readCluster(reader, namespace, name, ctx.now, {
+        isAccepted: file !== undefined,
+        hint: MANIFEST_HINT,
+      });
       if (!observed.quorum.known)
         throw new CommandError(`Cannot determine what ${name} would lose: ${observed.quorum.missing.why}.`);
       const [snapshots, restores, revision] = await Promise.all([
@@ -93,6 +123,12 @@ ${TASK_CODES_TEXT}`,
         readAll(reader, kind, namespace),
         readCurrentRevision(connection, observed),
       ]);
+      // A restore with a source is not slowed down, unless a stale status could refuse it wrongly.
+      const needsStore = isListing || (rest[0] === undefined && target !== undefined && isRuledOut(observed, target));
+      const store =
+        needsStore && findActiveRestore(restores, name) === undefined
+          ? await readStore(ctx, options, observed, snapshots, file)
+          : undefined;
       const etcdCluster = ifKnown(observed.etcdCluster);
       const report = planRestore(
         observed,
@@ -101,6 +137,8 @@ ${TASK_CODES_TEXT}`,
           snapshot: rest[0],
           ...pointInTime,
           skipHashCheck: options.skipHashCheck === true,
+          decrypt: options.decrypt === true,
+          store,
           restores,
           revision,
           restoreName: timestampedName(name, ctx.now()),

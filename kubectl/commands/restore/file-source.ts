@@ -1,6 +1,6 @@
 /** Converts the URI of a snapshot file, for which no EtcdSnapshot exists, into the source of an EtcdRestore. */
-import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Refusal } from '../../advice/progress.ts';
 import { describeTarget } from './archive-target.ts';
 
@@ -24,7 +24,7 @@ export const sourceNoun = ({ archive }: Source): string => (archive === undefine
 /** A URI has no endpoint or credentials, so those for S3 come from the cluster's backup destination. */
 export const parseFileURI = (
   uri: string,
-  backup: EtcdClusterSpec['backup'],
+  backup: EtcdSnapshotDestination | undefined,
 ): { source: Source } | { refusal: Refusal } => {
   const [, scheme, store = '', key = ''] = /^(pvc|s3):\/\/([^/]+)\/(.+)$/.exec(uri) ?? [];
   if (scheme === undefined) {
@@ -35,7 +35,7 @@ export const parseFileURI = (
     };
   }
   if (scheme === 'pvc') return { source: { pvc: { claimName: store, subPath: key } } };
-  const destination = backup?.destination?.s3;
+  const destination = backup?.s3;
   if (destination === undefined) {
     return {
       refusal: [

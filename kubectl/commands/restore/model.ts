@@ -17,6 +17,7 @@ import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts'
 import { ARCHIVING_SUSPENDED, isArchiveSuspended, isClusterID, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { backupDestination, contentsOf, type StoreListing } from '../../cluster/stored.ts';
 import { since } from '../../util/terminal.ts';
 import {
   describeTargetLoss,
@@ -24,6 +25,7 @@ import {
   knownWindows,
   restoreAtCommand,
   revisionRange,
+  storedWindows,
   suggestTargets,
 } from './archive-target.ts';
 import { describeLocation, describeSource, isFileURI, parseFileURI, type Source, sourceNoun } from './file-source.ts';
@@ -46,8 +48,10 @@ export type ClusterRestore = TaskProgress & {
   readonly revision?: string;
   /** The restorable snapshots, newest first, or only the one that the user named. */
   readonly choices: readonly Choice[];
-  /** The restorable windows of the archive as last reported, oldest first. Only if the user named no source. */
+  /** The restorable windows of the archive as stored or else as last reported, oldest first. Only if the user named no source. */
   readonly windows?: readonly ArchiveWindow[];
+  /** What the backup destination holds, or why that is unknown. Only if the user named no source, or a refused target. */
+  readonly store?: StoreListing;
   /** What the planned restore would lose. */
   readonly loses?: string;
   /** Additional warnings. */
@@ -133,16 +137,33 @@ const buildReport = (
   remarks: [],
 });
 
-/** With continuous backup, the replaced data remains in the archive under its cluster ID. */
-const suggestUndo = (cluster: ClusterRef, { spec }: EtcdRestore, kubectl: Kubectl): Action[] =>
-  observedArchive(cluster) === undefined || !isClusterID(spec.clusterID)
-    ? []
-    : [
-        {
-          purpose: 'to undo this restore, return to the last archived state before it',
-          command: kubectl(restoreAtCommand(cluster.name, 'latest', spec.clusterID)),
-        },
-      ];
+/** Offers an undo, and the deletion of the replaced volumes, only if the archive is known to have their last revision. */
+const describeReplacedData = (
+  cluster: ClusterRef,
+  { metadata, spec, status }: EtcdRestore,
+  kubectl: Kubectl,
+): Refusal => {
+  const archive = observedArchive(cluster);
+  const last = status?.before?.revision;
+  const end = archive?.clusterID === spec.clusterID ? archive.windows?.at(-1)?.toRevision : undefined;
+  if (last !== undefined && end === last && isClusterID(spec.clusterID)) {
+    return [
+      'The replaced data is still on its volumes.',
+      {
+        purpose: 'once you are sure that you no longer need it, delete it',
+        command: kubectl(`delete etcdrestore ${metadata.name}`),
+      },
+      {
+        purpose: 'to undo this restore, return to the last archived state before it',
+        command: kubectl(restoreAtCommand(cluster.name, 'latest', spec.clusterID)),
+      },
+    ];
+  }
+  const says = `The replaced data is still on its volumes, which may be the only copy. They are kept as long as EtcdRestore ${metadata.name}; see docs/guides/restore.md`;
+  if (archive === undefined || isArchiveSuspended(cluster)) return [says];
+  const purpose = `to undo this restore, first check that the archive of cluster ID ${spec.clusterID} reaches ${last === undefined ? 'its last write' : `revision ${last}`}`;
+  return [says, { purpose, command: kubectl(`etcd restore ${cluster.name}`) }];
+};
 
 /** Reports the progress of a restore. */
 export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl: Kubectl): ClusterRestore => {
@@ -152,16 +173,13 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
   const command = kubectl(`delete etcdrestore ${metadata.name}`);
   const rest = { manifest: restore, phase };
   if (phase === 'Complete') {
+    const [replaced, ...actions] = describeReplacedData(cluster, restore, kubectl);
     const says = [
       `${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}.`,
       ...clientAdvice(cluster),
-      'The replaced data is still on its volumes.',
+      replaced,
     ].join(' ');
-    const purpose = 'once you are sure that you no longer need it, delete it';
-    return {
-      ...buildReport(cluster, 'Done', says, { purpose, command }, ...suggestUndo(cluster, restore, kubectl)),
-      ...rest,
-    };
+    return { ...buildReport(cluster, 'Done', says, ...actions), ...rest };
   }
   if (phase === 'Failed') {
     return {
@@ -255,6 +273,8 @@ export type RestoreRequest = {
   /** The value of `--at`, if it is relative. */
   readonly age: string | undefined;
   readonly skipHashCheck: boolean;
+  readonly decrypt: boolean;
+  readonly store: StoreListing | undefined;
   readonly restores: readonly EtcdRestore[];
   /** The cluster's current revision, if a member could be queried. */
   readonly revision: string | undefined;
@@ -283,24 +303,32 @@ const toChoice = ({ quorum, now }: ClusterRef, snapshot: EtcdSnapshot, revision:
 const listSources = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
-  revision: string | undefined,
+  { revision, store }: RestoreRequest,
   kubectl: Kubectl,
 ): ClusterRestore => {
   const { name } = observed;
+  const { missingSnapshots = [], histories = [] } = contentsOf(store) ?? {};
   const choices = snapshots
     .filter((one) => one.spec.clusterRef.name === name && findSnapshotBlocker(one) === undefined)
+    .filter(({ metadata }) => !missingSnapshots.includes(metadata.name ?? ''))
     .map((one) => toChoice(observed, one, revision))
     .toSorted((a, b) => (b.takenAt ?? '').localeCompare(a.takenAt ?? ''));
+  const decrypt = backupDestination(observed)?.encryption === undefined ? '' : ' --decrypt';
   const actions = [
     ...(choices.length === 0
       ? []
       : [{ purpose: 'restore a snapshot', command: kubectl(`etcd restore ${name} SNAPSHOT`) }]),
-    ...suggestTargets(observed, kubectl),
+    ...(histories.some((one) => one.snapshots.length > 0)
+      ? [{ purpose: 'restore any snapshot in the store', command: kubectl(`etcd restore ${name} URI${decrypt}`) }]
+      : []),
+    ...suggestTargets(observed, store, kubectl),
   ];
-  const says = actions.length === 0 ? `${name} has no snapshot that can be restored.` : 'Nothing was changed.';
+  const none = `${name} has no ${store === undefined ? 'snapshot' : 'EtcdSnapshot'} that can be restored.`;
+  const says = actions.length === 0 ? none : 'Nothing was changed.';
+  const windows = observedArchive(observed) && (storedWindows(observed, store) ?? knownWindows(observed));
   return {
     ...buildReport(observed, 'Refused', says, ...actions),
-    ...omitUndefined({ revision, windows: observedArchive(observed) && knownWindows(observed) }),
+    ...omitUndefined({ revision, windows, store }),
     choices,
   };
 };
@@ -312,14 +340,20 @@ type Selection =
 const selectSnapshot = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
-  { snapshot: wanted = '', skipHashCheck, revision }: RestoreRequest,
+  { snapshot: wanted = '', skipHashCheck, decrypt, revision }: RestoreRequest,
   kubectl: Kubectl,
 ): Selection => {
   if (isFileURI(wanted)) {
-    const file = parseFileURI(wanted, ifKnown(observed.etcdCluster)?.spec.backup);
+    const destination = backupDestination(observed);
+    const file = parseFileURI(wanted, destination);
     if ('refusal' in file) return file;
+    const encryption = decrypt ? destination?.encryption : undefined;
+    if (decrypt && encryption === undefined)
+      return {
+        refusal: [`--decrypt needs the keys in spec.backup.destination.encryption, which ${observed.name} lacks.`],
+      };
     const loses = 'everything that is not in this file (amount unknown)';
-    const source = { ...file.source, ...(skipHashCheck ? { skipHashCheck } : {}) };
+    const source = { ...file.source, ...omitUndefined({ encryption }), ...(skipHashCheck ? { skipHashCheck } : {}) };
     return { source, loses, choice: { snapshot: wanted, loses } };
   }
   if (skipHashCheck)
@@ -345,20 +379,20 @@ const suspensionWarning = (observed: ObservedCluster): string[] => {
 const selectArchive = (
   observed: ObservedCluster,
   archive: ArchiveTarget,
-  { snapshot: uri, revision }: RestoreRequest,
+  { snapshot: uri, revision, store }: RestoreRequest,
   kubectl: Kubectl,
 ): Selection => {
   if (uri === undefined) {
-    const refusal = findTargetBlocker(observed, archive, kubectl);
+    const refusal = findTargetBlocker(observed, archive, store, kubectl);
     return refusal === undefined
       ? { source: { archive }, loses: describeTargetLoss(observed, archive, revision) }
       : { refusal };
   }
-  const backup = (observed.schedule && ifKnown(observed.schedule)?.spec) ?? ifKnown(observed.etcdCluster)?.spec.backup;
+  const backup = (observed.schedule && ifKnown(observed.schedule)?.spec.destination) ?? backupDestination(observed);
   const directory = parseFileURI(uri, backup);
   if ('refusal' in directory) return directory;
   return {
-    source: { ...directory.source, ...omitUndefined({ encryption: backup?.destination?.encryption }), archive },
+    source: { ...directory.source, ...omitUndefined({ encryption: backup?.encryption }), archive },
     loses: 'everything that is not in this archive at that point (amount unknown)',
   };
 };
@@ -373,7 +407,7 @@ export const planRestore = (
   kubectl: Kubectl,
 ): ClusterRestore => {
   const { name } = observed;
-  const { snapshot, target, skipHashCheck, restores, revision, keptBy } = request;
+  const { snapshot, target, skipHashCheck, restores, revision, keptBy, store } = request;
   const hasSource = snapshot !== undefined || target !== undefined;
   const open = findActiveRestore(restores, name);
   if (open !== undefined) {
@@ -387,13 +421,21 @@ export const planRestore = (
   const quorum = ifKnown(observed.quorum);
   const clusterID = quorum?.status?.clusterID;
   const refusal = findClusterBlocker(name, quorum, kubectl);
-  if (refusal !== undefined || clusterID === undefined) return buildReport(observed, 'Refused', ...(refusal ?? ['']));
-  if (!hasSource) return listSources(observed, snapshots, revision, kubectl);
+  const refuse = (why: Refusal): ClusterRestore => ({
+    ...buildReport(observed, 'Refused', ...why),
+    ...omitUndefined({ store }),
+  });
+  if (quorum === undefined && observed.etcdCluster.known && observed.etcdCluster.value === undefined)
+    return refuse([`Namespace ${observed.namespace} has no EtcdCluster ${name}. Nothing was changed.`]);
+  if (clusterID === undefined && contentsOf(store) !== undefined)
+    return refuse([`Nothing was changed. ${name} has not bootstrapped yet, so its spec chooses its data.`]);
+  if (refusal !== undefined || clusterID === undefined) return refuse(refusal ?? ['']);
+  if (!hasSource) return listSources(observed, snapshots, request, kubectl);
   const selection =
     target === undefined
       ? selectSnapshot(observed, snapshots, request, kubectl)
       : selectArchive(observed, target, request, kubectl);
-  if ('refusal' in selection) return buildReport(observed, 'Refused', ...selection.refusal);
+  if ('refusal' in selection) return refuse(selection.refusal);
   const { source, loses, choice } = selection;
   // The end of the current history is a different point each time.
   const isMoving = target?.latest === true && target.clusterID === undefined;

@@ -1,7 +1,10 @@
 /** Formats a restore plan: what would be lost, then the steps. */
 
+import { equalJson } from '../../../api/equal-json.ts';
 import { taskProgressText } from '../../advice/progress-text.ts';
 import { windowsText } from '../../cluster/archive-text.ts';
+import { contentsOf } from '../../cluster/stored.ts';
+import { storeText } from '../../cluster/stored-text.ts';
 import { ago, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import { describeSource, type Source, sourceNoun } from './file-source.ts';
 import type { ClusterRestore } from './model.ts';
@@ -27,9 +30,16 @@ const describeSteps = (source: Source): string[] => [
 ];
 
 export const restoreText = (page: Page, report: ClusterRestore): string => {
-  const { windows = [], remarks, name, stage, loses = '', manifest } = report;
-  if (stage !== 'Ready' || manifest === undefined)
-    return sections(choicesText(page, report), windowsText(page, windows), [taskProgressText(page, report)]);
+  const { windows = [], remarks, name, stage, loses = '', manifest, store, at } = report;
+  if (stage !== 'Ready' || manifest === undefined) {
+    const isInStore = contentsOf(store)?.histories.some((one) => equalJson(one.windows, windows)) === true;
+    return sections(
+      choicesText(page, report),
+      isInStore ? [] : windowsText(page, windows),
+      ...storeText(page, store, Date.parse(at)),
+      [taskProgressText(page, report)],
+    );
+  }
   const { source } = manifest.spec;
   const from = `${source.archive === undefined ? 'snapshot ' : ''}${describeSource(source)}`;
   return sections(

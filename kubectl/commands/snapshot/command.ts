@@ -20,7 +20,10 @@ import {
   selectDestination,
   snapshotProgress,
   timestampedName,
+  withStore,
 } from './model.ts';
+import { readStore } from './read-store.ts';
+import { MANIFEST_HINT, readManifest, STORE_LISTING_OPTIONS } from './store-flags.ts';
 import { snapshotsText } from './text.ts';
 
 const kind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
@@ -39,21 +42,38 @@ export const snapshotListCommand: Command = {
   name: 'snapshot list',
   summary: 'List snapshots and the results of their restore tests',
   argument: { name: '[name]', description: 'Name of the EtcdCluster (omit to list the snapshots of all clusters)' },
-  options: [{ flags: '-w, --watch', description: 'Refresh every two seconds until interrupted' }],
+  options: [
+    { flags: '-w, --watch', description: 'Refresh every two seconds until interrupted' },
+    ...STORE_LISTING_OPTIONS,
+  ],
   helpFooter: `
+For one cluster and without --watch, a temporary Pod also lists what its backup destination holds.
+
 Exit codes:
   0  The latest snapshot of every cluster is usable
   1  The state could not be determined
-  2  A cluster has no snapshot, or its latest one failed or did not pass its restore test`,
+  2  A cluster has no snapshot, or its latest one failed, did not pass its restore test or is gone`,
   run: reporting<SnapshotList>({
-    report: async (ctx, { name }) => {
+    report: async (ctx, args) => {
+      const { options } = args;
+      if (options.watch === true && options.filename !== undefined)
+        throw new CommandError('Use -f or --watch, not both.');
+      const manifest = await readManifest(ctx, args);
+      const name = manifest?.metadata.name ?? args.name;
       const connection = await ctx.connect();
       const { namespace } = connection;
       const reader = createReader(connection, ctx);
-      const found = buildSnapshotList(await readAll(reader, kind, namespace), namespace, name, ctx.now());
+      const snapshots = await readAll(reader, kind, namespace);
+      const found = buildSnapshotList(snapshots, namespace, name, ctx.now());
+      const unread = (why: string): SnapshotList => withStore(found, { read: false, why });
+      if (name === undefined) return unread('To read it, name one cluster or pass its manifest with -f.');
       // An empty list may mean a mistyped name, which must not be reported as a cluster without backups.
-      if (name !== undefined && found.items.length === 0) await readCluster(reader, namespace, name, ctx.now);
-      return found;
+      const isAccepted = manifest !== undefined || found.items.length > 0;
+      const observe = () => readCluster(reader, namespace, name, ctx.now, { isAccepted, hint: MANIFEST_HINT });
+      if (options.watch !== true)
+        return withStore(found, await readStore(ctx, options, await observe(), snapshots, manifest));
+      if (!isAccepted) await observe();
+      return unread('It is skipped with --watch.');
     },
     text: async (page, report, ctx) => snapshotsText(page, report, (await ctx.connect()).kubectl),
     exitCode: listExitCode,

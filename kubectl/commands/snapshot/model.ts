@@ -18,6 +18,7 @@ import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { contentsOf, type StoreListing } from '../../cluster/stored.ts';
 import { duration } from '../../util/terminal.ts';
 
 export type SnapshotInfo = {
@@ -39,6 +40,8 @@ export type SnapshotInfo = {
   };
   /** Why it is incomplete or cannot be trusted. */
   readonly problem?: Cause;
+  /** Set if the store was read and lacks its data. */
+  readonly missing?: true;
 };
 
 /** The kubectl arguments that take a snapshot. Without spec.backup, the user has to fill in a destination. */
@@ -65,6 +68,8 @@ export type SnapshotList = {
   readonly items: readonly SnapshotInfo[];
   /** Absent if there is nothing to report. */
   readonly retention?: readonly RetentionNote[];
+  /** What the backup destination holds, or why that is unknown. Absent if the cluster has none. */
+  readonly store?: StoreListing;
 };
 
 const findCondition = ({ status }: EtcdSnapshot, type: string) =>
@@ -141,8 +146,17 @@ export const buildSnapshotList = (
   };
 };
 
-/** Whether the snapshot is complete and has not failed a restore test. */
-export const isUsable = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';
+export const withStore = (list: SnapshotList, store: StoreListing | undefined): SnapshotList => ({
+  ...list,
+  items: list.items.map((one) =>
+    contentsOf(store)?.missingSnapshots.includes(one.name) ? { ...one, missing: true } : one,
+  ),
+  ...omitUndefined({ store }),
+});
+
+/** Whether the snapshot is complete, has not failed a restore test and is not known to be gone. */
+export const isUsable = ({ phase, proof, missing }: SnapshotInfo): boolean =>
+  phase === 'Complete' && proof?.result !== 'Failed' && missing !== true;
 
 /** Exits with 0 only if every cluster has a finished snapshot and the latest one is usable. */
 export const listExitCode = ({ items, cluster }: SnapshotList): ExitCode => {

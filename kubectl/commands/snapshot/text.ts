@@ -2,6 +2,7 @@
 
 import { formatBytes } from '../../../api/bytes.ts';
 import { formatCause } from '../../cluster/status-text.ts';
+import { storeText } from '../../cluster/stored-text.ts';
 import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import {
   ARCHIVE_RESULTS,
@@ -36,7 +37,9 @@ export const PHASE_LABELS = {
 const snapshotRow = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
   one.name,
   ...(isAll ? [one.cluster] : []),
-  { text: PHASE_LABELS[one.phase], tone: isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
+  one.missing === true
+    ? { text: 'missing', tone: 'bad' }
+    : { text: PHASE_LABELS[one.phase], tone: isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
   ago(now, one.takenAt) ?? '-',
   one.revision ?? '-',
   one.sizeBytes === undefined ? '-' : formatBytes(one.sizeBytes),
@@ -56,7 +59,15 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
   const { items, cluster, namespace } = list;
   const now = Date.parse(list.at);
   const take = `To take one: ${kubectl(`etcd snapshot take ${cluster ?? 'CLUSTER'}`)}`;
-  if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshots. ${take}`;
+  const stored = storeText(page, list.store, now);
+  if (items.length === 0) {
+    // The store may hold snapshots that have no object.
+    const none = `${cluster ?? `Namespace ${namespace}`} has no ${list.store === undefined ? 'snapshots' : 'EtcdSnapshots'}.`;
+    return sections(
+      [list.store?.read === true && list.store.start !== undefined ? none : `${none} ${take}`],
+      ...stored,
+    );
+  }
   const isAll = cluster === undefined;
   const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'CREATED', 'REVISION', 'SIZE', 'RESTORE TEST'];
   const good = items.find(isUsable);
@@ -76,5 +87,6 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
       : good.proof === undefined && good.problem === undefined
         ? [`To check that the newest one can be restored: ${kubectl(`etcd snapshot prove ${good.name}`)}`]
         : [],
+    ...stored,
   );
 };

@@ -1,18 +1,29 @@
 /**
- * Builds the Pods through which `kubectl etcd snapshot download` and `kubectl etcd history` read from a store. They hold
- * the store credentials and decryption keys, so that neither reaches the user's machine.
+ * Builds the Pods through which the plugin reads from a store. They hold the store credentials and decryption keys, so
+ * that neither reaches the user's machine.
  */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import type { HistoryQuery } from '../../../api/archive.ts';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type {
+  EtcdSnapshot,
+  EtcdSnapshotDestination,
+  EtcdSnapshotStatus,
+} from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { type HelperSource, helperPod, withoutInherited } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
-import { ARCHIVER_REQUEST_ENV, archiveLocation, HISTORY_REQUEST_ENV, type HistoryRequest } from '../store/archive.ts';
+import {
+  ARCHIVER_REQUEST_ENV,
+  archiveLocation,
+  BACKUPS_REQUEST_ENV,
+  type BackupsRequest,
+  HISTORY_REQUEST_ENV,
+  type HistoryRequest,
+} from '../store/archive.ts';
 import { type KnownSnapshot, knownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { PROXY_LOGIN_ENV, type StoreProxy } from '../store/proxy.ts';
@@ -26,6 +37,7 @@ export const SEND_REQUEST_ENV = 'ETCD_OPERATOR_SEND';
 /** The container and command that the plugin executes. */
 export const SEND_EXEC = { container: 'send', command: [...AGENT_COMMAND, 'send'] } as const;
 export const HISTORY_EXEC = { container: 'history', command: [...AGENT_COMMAND, 'history'] } as const;
+export const BACKUPS_EXEC = { container: 'backups', command: [...AGENT_COMMAND, 'backups'] } as const;
 
 type Settings = {
   readonly image: string;
@@ -37,7 +49,8 @@ type Settings = {
 
 type StoreReader = {
   readonly name: string;
-  readonly owner: { readonly kind: string; readonly metadata: ObjectMeta };
+  /** Without a kind, it only provides the namespace. */
+  readonly owner: { readonly kind?: string; readonly metadata: ObjectMeta };
   readonly container: string;
   readonly requestEnv: string;
   readonly request: { readonly location: StoreLocation };
@@ -75,7 +88,8 @@ const storeReaderPod = (
       volumes: [...store.volumes],
     },
   });
-  const ownerReferences = [{ apiVersion: API_VERSION, kind: owner.kind, name: ownerName, uid }];
+  const ownerReferences =
+    owner.kind === undefined ? [] : [{ apiVersion: API_VERSION, kind: owner.kind, name: ownerName, uid }];
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, ...metadata, ownerReferences }, spec };
 };
 
@@ -109,6 +123,24 @@ export const historyPod = (
   const owner = { kind: 'EtcdSnapshotSchedule', metadata };
   const { container } = HISTORY_EXEC;
   return storeReaderPod({ name, owner, container, requestEnv: HISTORY_REQUEST_ENV, request }, settings, member);
+};
+
+/** Returns undefined for an unknown kind of store. The Pod has no owner, because no object of the cluster need exist. */
+export const backupsPod = (
+  store: EtcdSnapshotDestination,
+  of: { readonly namespace: string; readonly cluster: string },
+  name: string,
+  settings: Settings,
+  member?: HelperSource,
+): Pod | undefined => {
+  // Listing decrypts nothing, so it must not wait for a Secret with the keys that is yet to be restored.
+  const { encryption: _, ...access } = store;
+  const destination = readLocation(access);
+  if (destination.kind === 'unclear') return undefined;
+  const request: BackupsRequest = { location: archiveLocation(destination, of) };
+  const owner = { metadata: { namespace: of.namespace } };
+  const { container } = BACKUPS_EXEC;
+  return storeReaderPod({ name, owner, container, requestEnv: BACKUPS_REQUEST_ENV, request }, settings, member);
 };
 
 /** The image and the proxy of an archiver's Pod, in the form in which an EtcdSnapshot records its own. */

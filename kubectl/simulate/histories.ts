@@ -1,0 +1,238 @@
+/** Relates the histories in a store and finds the ways to their data, with the operator's own rules. */
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
+import type { StoredBackups, StoredHistory } from '../../api/histories.ts';
+import { omitUndefined } from '../../api/omit-undefined.ts';
+import { findNewest, findTips, hasData } from '../../runtime/core/histories/lineage.ts';
+import { decideStart, type StartRequest } from '../../runtime/core/histories/start.ts';
+import { sourceURI } from '../../runtime/core/store/sources.ts';
+import { readLocation } from '../../runtime/core/store/stores.ts';
+import { ifKnown, type ObservedCluster } from '../cluster/observed.ts';
+import {
+  backupDestination,
+  type ListedHistory,
+  type SpecEdit,
+  type StoreContents,
+  snapshotDirectory,
+} from '../cluster/stored.ts';
+import { shellQuote } from '../util/shell-quote.ts';
+import { isSameAddress } from './archive.ts';
+
+type Restore = NonNullable<NonNullable<EtcdClusterSpec['bootstrap']>['restore']>;
+
+export type StoreContext = {
+  readonly observed: ObservedCluster;
+  readonly destination: EtcdSnapshotDestination;
+  readonly ifExists: StartRequest['ifExists'];
+  readonly restore: Restore | undefined;
+  /** False if only EtcdSnapshots are left of the cluster, or if its spec cannot be read. */
+  readonly hasSpec: boolean;
+  /** The GitOps tool that manages the EtcdCluster. */
+  readonly keptBy: string | undefined;
+  kubectl(rest: string): string;
+};
+
+/** Older histories are listed, but commands for all of them would bury the first. */
+const MAX_OFFERED = 3;
+
+type Point = {
+  readonly history: ListedHistory;
+  readonly uri: string;
+  readonly revision: string;
+  /** Absent for a snapshot. */
+  readonly target?: { readonly latest: true } | { readonly revision: string };
+};
+
+/** The last state of a history that can be restored, which may be before its end. */
+const findLastPoint = (history: ListedHistory, archiveURI: string): Point[] => {
+  const newest = findNewest(history);
+  if (typeof newest !== 'string') {
+    return newest.from === 'archive'
+      ? [{ history, uri: archiveURI, revision: history.lastRevision, target: { latest: true } }]
+      : [{ history, uri: newest.snapshot.uri, revision: newest.snapshot.revision }];
+  }
+  const archived = history.windows.at(-1)?.toRevision;
+  const snapshot = history.snapshots.find(({ problem }) => problem === undefined);
+  if (archived !== undefined && BigInt(archived) >= BigInt(snapshot?.revision ?? 0))
+    return [{ history, uri: archiveURI, revision: archived, target: { revision: archived } }];
+  return snapshot === undefined ? [] : [{ history, uri: snapshot.uri, revision: snapshot.revision }];
+};
+
+const describePoint = ({ history, revision, target }: Point): string => {
+  const end = history.unstoredUntil ?? history.lastRevision;
+  const lacks = end === revision ? '' : `, without its later writes up to revision ${end}`;
+  return `cluster ID ${history.clusterID} from its ${target === undefined ? 'snapshot' : 'archive'} at revision ${revision}${lacks}`;
+};
+
+const restoreInPlace = (
+  point: Point,
+  { observed, destination, kubectl }: StoreContext,
+): StoreContents['actions'][0] => {
+  const { history, uri, target } = point;
+  const isOwnArchive = isSameAddress(observed.schedule && ifKnown(observed.schedule)?.spec, { destination });
+  const words =
+    target === undefined
+      ? [shellQuote(uri), ...(destination.encryption === undefined ? [] : ['--decrypt'])]
+      : [
+          ...(isOwnArchive ? [] : [shellQuote(uri)]),
+          `--at ${'revision' in target ? target.revision : 'latest'} --cluster-id ${history.clusterID}`,
+        ];
+  return {
+    purpose: `restore ${describePoint(point)}. After confirmation, this replaces the current data`,
+    command: kubectl(`etcd restore ${observed.name} ${words.join(' ')}`),
+  };
+};
+
+const uriOf = (source: Restore['source']): string | undefined => {
+  const location = readLocation(source);
+  return location.kind === 'unclear' ? undefined : sourceURI(location);
+};
+
+const buildEdit = (
+  { observed, keptBy, kubectl }: StoreContext,
+  purpose: string,
+  line: string,
+  type: 'merge' | 'json',
+  patch: object,
+): SpecEdit => {
+  const command = kubectl(`patch etcdcluster ${observed.name} --type ${type} -p ${shellQuote(JSON.stringify(patch))}`);
+  if (keptBy !== undefined) return { purpose: `${purpose} in Git, because ${keptBy} manages the EtcdCluster`, line };
+  return ifKnown(observed.etcdCluster) === undefined ? { purpose, line } : { purpose, line, command };
+};
+
+const setIfExists = (context: StoreContext, ifExists: string, goal: string, dropsSource: boolean): SpecEdit =>
+  buildEdit(
+    context,
+    `to ${goal}, ${dropsSource ? 'remove spec.bootstrap and ' : ''}set this under spec.backup`,
+    `ifExists: ${ifExists}`,
+    'merge',
+    { spec: { backup: { ifExists }, ...(dropsSource ? { bootstrap: null } : {}) } },
+  );
+
+const setSource = (backups: StoredBackups, point: Point, context: StoreContext): SpecEdit => {
+  const { s3, pvc, encryption } = context.destination;
+  const { serverSideEncryption: _, ...access } = s3 ?? {};
+  const path = point.uri.split('/').slice(3).join('/');
+  const source = {
+    ...(s3 === undefined ? { pvc: { ...pvc, subPath: path } } : { s3: { ...access, key: path } }),
+    ...omitUndefined({ encryption, archive: point.target && { ...point.target, clusterID: point.history.clusterID } }),
+  } as Restore['source'];
+  const request = omitUndefined({ ifExists: context.ifExists, source: uriOf(source) });
+  const replaces = [undefined, ...backups.histories.map(({ clusterID }) => clusterID)].find(
+    (one) => decideStart(backups, { ...request, ...omitUndefined({ replaces: one }) }).from === 'source',
+  );
+  const bootstrap = { restore: { source, ...omitUndefined({ replaces }) } };
+  const discards = replaces === undefined ? '' : ` and give up cluster ID ${replaces}`;
+  return buildEdit(
+    context,
+    `to restore ${describePoint(point)}${discards}, set this under spec`,
+    `bootstrap: ${JSON.stringify(bootstrap)}`,
+    // A merge patch would keep the fields of the previous source.
+    'json',
+    [{ op: 'add', path: '/spec/bootstrap', value: bootstrap }],
+  );
+};
+
+type Ways = Pick<StoreContents, 'start' | 'actions' | 'edits'>;
+
+const waysBeforeBootstrap = (backups: StoredBackups, points: readonly Point[], context: StoreContext): Ways => {
+  const { observed, ifExists, restore, hasSpec } = context;
+  if (!hasSpec) return { actions: [], edits: [] };
+  const source = restore && uriOf(restore.source);
+  const hasSource = restore !== undefined;
+  const planned = decideStart(backups, omitUndefined({ ifExists, source, replaces: restore?.replaces }));
+  const start =
+    ifExists === undefined && !hasSource
+      ? `${observed.name} starts empty, because spec.backup.ifExists is not set`
+      : `${planned.from === 'undecided' ? `${observed.name} waits for your decision: ` : ''}${planned.message}`;
+  const automatic = decideStart(backups, { ifExists: 'Restore' });
+  const newest = 'history' in automatic ? automatic.history.clusterID : undefined;
+  const isUndecided = planned.from === 'undecided';
+  return {
+    start: `With this spec and no retained volumes, ${start}.`,
+    actions: [],
+    edits: [
+      ...(newest === undefined || 'history' in planned
+        ? []
+        : [setIfExists(context, 'Restore', `restore the newest data, of cluster ID ${newest}`, hasSource)]),
+      ...points.map((point) => setSource(backups, point, context)),
+      ...(isUndecided ? [setIfExists(context, 'Ignore', 'start empty', hasSource)] : []),
+    ],
+  };
+};
+
+const waysWhileRunning = (
+  histories: readonly ListedHistory[],
+  points: readonly Point[],
+  context: StoreContext,
+): Ways => {
+  const { observed, destination, ifExists } = context;
+  const quorum = ifKnown(observed.quorum);
+  const phase = quorum?.status?.phase;
+  // A restore finds its endpoint and credentials in the live cluster, whatever a manifest says.
+  const own = backupDestination(observed);
+  if (!isSameAddress(own && { destination: own }, { destination })) return { actions: [], edits: [] };
+  const canRestore = phase !== 'QuorumLost' && phase !== 'Paused' && quorum?.spec.medium !== 'Memory';
+  const hasOther = histories.some((one) => !one.isCurrent && one.replacedBy.length === 0 && hasData(one));
+  return {
+    actions: canRestore ? points.map((point) => restoreInPlace(point, context)) : [],
+    edits:
+      hasOther && ifExists !== 'Ignore' && ifKnown(observed.etcdCluster)?.spec.backup !== undefined
+        ? [setIfExists(context, 'Ignore', 'keep the current data and give up the other histories', false)]
+        : [],
+  };
+};
+
+/** The EtcdSnapshots were read before the store, so one that was complete must be in the listing. */
+const findMissingSnapshots = (backups: StoredBackups, { observed, destination }: StoreContext): string[] => {
+  const stored = new Set(
+    backups.histories.flatMap(({ snapshots }) =>
+      snapshots.flatMap((one) => (one.problem === 'Incomplete' ? [] : one.uri)),
+    ),
+  );
+  return (ifKnown(observed.snapshots) ?? [])
+    .filter(({ spec, status }) => status?.phase === 'Complete' && isSameAddress(spec, { destination }))
+    .filter(({ status }) => {
+      const uri = status?.artifact?.uri ?? '';
+      return uri.startsWith(snapshotDirectory(backups)) && !stored.has(uri);
+    })
+    .map(({ metadata }) => metadata.name ?? '');
+};
+
+export const describeStore = (backups: StoredBackups, context: StoreContext): StoreContents => {
+  const { observed } = context;
+  const { pastRestores = [], clusterID = ifKnown(observed.etcdCluster)?.status?.clusterID } =
+    ifKnown(observed.quorum)?.status ?? {};
+  const tips = findTips(backups.histories);
+  const listed = (one: StoredHistory): ListedHistory => {
+    const { revisionBefore = '' } =
+      pastRestores.find(({ outcome, lostClusterID }) => outcome === 'Complete' && lostClusterID === one.clusterID) ??
+      {};
+    const isShort = /^\d+$/.test(revisionBefore) && BigInt(revisionBefore) > BigInt(one.lastRevision);
+    return {
+      ...one,
+      isCurrent: one.clusterID === clusterID,
+      isNewest: one === tips[0],
+      replacedBy: backups.histories
+        .filter((other) => other !== one && !tips.includes(one) && !findTips([one, other]).includes(one))
+        .map((other) => other.clusterID),
+      ...(isShort ? { unstoredUntil: revisionBefore } : {}),
+    };
+  };
+  const histories = backups.histories.map(listed);
+  const points = histories
+    .filter(({ isCurrent }) => !isCurrent)
+    .toSorted((a, b) => Math.sign(a.replacedBy.length) - Math.sign(b.replacedBy.length))
+    .flatMap((one) => findLastPoint(one, backups.archiveURI))
+    .slice(0, MAX_OFFERED);
+  return {
+    read: true,
+    archiveURI: backups.archiveURI,
+    ...omitUndefined({ unidentified: backups.unidentified }),
+    histories,
+    missingSnapshots: findMissingSnapshots(backups, context),
+    ...(clusterID === undefined
+      ? waysBeforeBootstrap(backups, points, context)
+      : waysWhileRunning(histories, points, context)),
+  };
+};
