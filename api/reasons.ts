@@ -349,7 +349,8 @@ export const REASONS = {
   AgentImageUnknown:
     'The operator is running outside Kubernetes and cannot determine the image for its Jobs. Start it with --agent-image.',
   Scheduled: 'The schedule is active. No action is needed.',
-  ScheduleSuspended: 'spec.suspend is true, so scheduled runs are skipped. Set it to false to resume.',
+  ScheduleSuspended:
+    'spec.suspend is true, or spec.backup.suspend of the EtcdCluster, so scheduled runs are skipped. Set it to false to resume.',
   ScheduleInvalid:
     'The schedule or its time zone is invalid, or the schedule never fires. Correct spec.schedule or spec.timeZone of the schedule, or the same fields in spec.backup of the EtcdCluster.',
   LastSnapshotRunning:

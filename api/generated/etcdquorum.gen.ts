@@ -1139,6 +1139,10 @@ export interface EtcdQuorumBackupSearch {
    */
   at: string;
   /**
+   * Operator image that ran the search. The plugin uses it to list the backups.
+   */
+  agentImage?: string;
+  /**
    * Why the cluster must not start yet. Unset if it may.
    */
   reason?: string;

@@ -565,6 +565,7 @@ spec:
                   properties:
                     request: {type: string, description: Fingerprint of the settings that the result applies to.}
                     at: {type: string, format: date-time, description: When the search finished.}
+                    agentImage: {type: string, description: Operator image that ran the search. The plugin uses it to list the backups.}
                     reason: {type: string, description: Why the cluster must not start yet. Unset if it may.}
                     message: {type: string, description: Human-readable details.}
                     source:

@@ -22,7 +22,7 @@ import { eventually } from '../e2e/eventually.ts';
 import { allKinds, reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
 /** The commit of the previous release. Update it after each release (docs/design/packaging.md#upgrade-tests). */
-export const RELEASE_BEFORE = '2a6264e';
+export const RELEASE_BEFORE = 'cf96cb24';
 /** This release has no Helm chart, and its members use the oldest Pod template. */
 export const FIRST_RELEASE = 'eefc313';
 

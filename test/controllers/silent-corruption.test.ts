@@ -59,7 +59,9 @@ describe('the periodic comparison', () => {
     'closes a damaged leader, moves leadership and then replaces it',
     withCluster({}, async (harness) => {
       const from = harness.reconcileLog.length;
+      const memberID = harness.members[harness.leader()]?.status?.memberID;
       await assertRepaired(harness, await damage(harness, harness.leader()));
+      assert.deepEqual(harness.quorum?.status?.corruptMembers, [memberID], 'so that its backups are not restored');
       assert.match(harness.reconcileLog.slice(from).join(), /CloseToClients.*MoveLeader.*RemoveMember.*AddLearner/s);
       assert.ok(harness.events.some(({ type, reason }) => type === 'Warning' && reason === 'DataDiffers'));
     }),

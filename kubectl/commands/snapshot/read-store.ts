@@ -53,7 +53,7 @@ const readOutput = async (output: AsyncIterable<Uint8Array>): Promise<unknown> =
 const readBackups = async (
   ctx: CommandContext,
   options: CommandArgs['options'],
-  { name, namespace, snapshots }: ObservedCluster,
+  { name, namespace, snapshots, quorum }: ObservedCluster,
   destination: EtcdSnapshotDestination,
   rendered: HelperSource | undefined,
   neighbours: readonly EtcdSnapshot[],
@@ -61,6 +61,7 @@ const readBackups = async (
   const { agentSettings, BACKUPS_EXEC, backupsPod } = await import('../../lazy.ts');
   const connection = await ctx.connect();
   const running = await readOperatorImage(createReader(connection, ctx));
+  const searched = ifKnown(quorum)?.status?.backupSearch?.agentImage;
   const last = (newestUsable(ifKnown(snapshots) ?? []) ?? newestUsable(neighbours))?.status;
   const own = withNameSuffix(name, `-backups-${randomBytes(3).toString('hex')}`);
   const pod = await buildStorePod(ctx, options, {
@@ -68,7 +69,7 @@ const readBackups = async (
     destination,
     // A snapshot's image may be from before an upgrade, and lack the command.
     recorded: (archiver) =>
-      (archiver && agentSettings(archiver)) ?? { ...last, agentImage: running ?? last?.agentImage },
+      (archiver && agentSettings(archiver)) ?? { ...last, agentImage: running ?? last?.agentImage ?? searched },
     build: (settings, member) => {
       const built = backupsPod(destination, { namespace, cluster: name }, own, settings, member ?? rendered);
       if (built !== undefined) return built;

@@ -43,7 +43,8 @@ export const findDifference = async (
   const repeated = new RepeatedRevisions(segments);
   let first: number | undefined;
   const visit = (record: LogRecord): void => {
-    if (record.type === 'revision' && !repeated.agree(record)) first = Math.min(first ?? record.revision, record.revision);
+    if (record.type === 'revision' && !repeated.agree(record))
+      first = Math.min(first ?? record.revision, record.revision);
   };
   for (const segment of segments.length === 1 ? [] : segments) {
     await archive.scan([segment], visit).catch((error: unknown) => {

@@ -1,4 +1,5 @@
 /** Executes the steps that search the backup destination before bootstrap, and that close and reopen the archive. */
+import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { searchPod } from '../../core/histories/search.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
@@ -42,8 +43,9 @@ export const endSearch = async (stepCtx: StepContext, { pod, result }: StepOf<'E
   const { ctx, observed, signal } = stepCtx;
   const ref = { resource: resources.pods, namespace: observed.namespace, name: pod.name };
   await ctx.kube.delete(ref, { uid: pod.uid, gracePeriodSeconds: 0, signal });
-  if (result !== undefined)
-    await patchQuorumStatus(stepCtx, { backupSearch: { ...result, at: new Date(observed.now).toISOString() } });
+  if (result === undefined) return DONE;
+  const search = { at: new Date(observed.now).toISOString(), ...omitUndefined({ agentImage: ctx.agentImage }) };
+  await patchQuorumStatus(stepCtx, { backupSearch: { ...result, ...search } });
   return DONE;
 };
 

@@ -142,6 +142,14 @@ describe('an in-place restore', () => {
     assert.equal(begun.do === 'BeginRestoreInPlace' ? begun.bump : 0n, REVISION_BUMP + 57n);
   });
 
+  it('does not add the bumps that its source already contains', () => {
+    const { source } = request();
+    assert.ok(source.is === 'known');
+    const bumped = RUNNING.replaceAll('@57', `@${3n * REVISION_BUMP + 57n}`);
+    const begun = step({ restores: [request({ source: { ...source, earlierBumps: 3n * REVISION_BUMP } })] }, bumped);
+    assert.equal(begun.do === 'BeginRestoreInPlace' ? begun.bump : 0n, REVISION_BUMP + 57n);
+  });
+
   it('does not start if it names another cluster, has already finished, or cannot restore anything yet', () => {
     const cases: [string, Change][] = [
       ['another cluster', { restores: [request({ clusterID: 'c0' })] }],

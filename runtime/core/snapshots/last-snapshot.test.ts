@@ -122,3 +122,29 @@ describe('a deleted cluster', () => {
     assert.equal(at(60, { snapshot: copying }), 'Release');
   });
 });
+
+describe('a cluster with an open archive', () => {
+  const open = (closeRequestedAt?: number) => ({ openArchive: { uri: 's3://b/demo_archive', closeRequestedAt } });
+  const retained = { losesData: false };
+
+  test('gets the finalizer although its volumes are retained', () => {
+    assert.equal(stepOf({ ...open(), ...retained, deletion: undefined, held: false }), 'Hold');
+  });
+
+  test('closes it after the last snapshot, and is deleted once it is closed', () => {
+    assert.equal(stepOf({ ...open(), snapshot: copying }), 'Wait');
+    assert.equal(stepOf({ ...open(), snapshot: stored }), 'CloseArchive');
+    assert.equal(stepOf({ ...open(), ...retained }), 'CloseArchive');
+    assert.equal(stepOf({ ...open(BEGUN), ...retained }), 'Wait');
+    assert.equal(stepOf(retained), 'Release');
+  });
+
+  test('is deleted with a warning if it is not closed in time', () => {
+    const late = { ...open(BEGUN), ...retained, now: BEGUN + 5 * MINUTE };
+    assert.deepEqual([stepOf(late), eventOf(late)?.reason], ['Release', 'ArchiveOpen']);
+  });
+
+  test('does not hold up the deletion of its namespace', () => {
+    assert.equal(stepOf({ ...open(), ...retained, namespaceTerminating: true }), 'Release');
+  });
+});

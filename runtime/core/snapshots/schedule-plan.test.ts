@@ -384,7 +384,8 @@ describe('BackupHealthy is not True', () => {
     const taken = snapshot('a', 'Complete', '12:00:05');
     const snapshots = [{ ...taken, status: { ...taken.status, clusterID: 'c1' } }];
     assert.equal(health({ snapshots, clusterID: 'c1' }), 'True BackupFresh');
-    assert.equal(health({ snapshots, clusterID: 'c2' }), 'Unknown BackupPending');
+    const replacement = snapshot('b', 'Started', '12:09:00');
+    assert.equal(health({ snapshots: [...snapshots, replacement], clusterID: 'c2' }), 'Unknown BackupPending');
   });
 
   test('if a suspended schedule has missed two runs while the cluster was running', () => {
@@ -393,5 +394,56 @@ describe('BackupHealthy is not True', () => {
     assert.equal(health({ spec, snapshots }), 'Unknown ScheduleSuspended');
     assert.equal(health({ spec, snapshots, cluster: 'paused' }), 'True BackupFresh');
     assert.equal(health({ spec, snapshots: [snapshot('b', 'Complete', '11:00:05')] }), 'True BackupFresh');
+  });
+});
+
+describe('a schedule whose last snapshot is obsolete', () => {
+  const otherHistory = { clusterID: 'c0', revision: '90', time: '2026-11-29T12:00:00.000Z' };
+  const after = (stored: EtcdSnapshotStatus, change: Partial<ScheduleObserved> = {}): Partial<ScheduleObserved> => {
+    const last = snapshot('nightly-1', 'Complete', '12:00:01');
+    return {
+      clusterID: 'c1',
+      status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' },
+      snapshots: [{ ...last, status: { ...last.status, clusterID: 'c1', memberID: 'a1', ...stored } }],
+      ...change,
+    };
+  };
+  const ignoring = { spec: { ...observed().spec, ifExists: 'Ignore' } } as const;
+  const loss = {
+    archive: { status: { uri: 's3://b/orders_archive', lastLossTime: '2026-11-30T12:05:00.000Z' }, conditions: [] },
+  };
+
+  for (const [why, change] of Object.entries({
+    'a restore': after({ clusterID: 'c0' }),
+    'its member was found to be corrupt': after({}, { corruptMembers: ['a1'] }),
+    'the store lost data': after({}, loss),
+    'another history was given up': after({ otherHistory }, ignoring),
+  })) {
+    test(`takes one extra snapshot after ${why}`, () => {
+      const { step } = planSchedule(observed(change));
+      assert.ok(step.do === 'Begin');
+      assert.equal(stepOf({ ...change, status: { lastScheduleTime: new Date(step.due).toISOString() } }), 'Wait');
+    });
+  }
+
+  test("takes none for another member's corruption", () => {
+    assert.equal(stepOf(after({}, { corruptMembers: ['b1'] })), 'Wait');
+  });
+
+  test('does not count a snapshot from before the store lost data', () => {
+    assert.equal(reasonOf(after({}, { ...loss, cluster: 'silent' }), 'BackupHealthy'), 'ArchiveDamaged');
+  });
+
+  test('reports another history until it is given up or the cluster is restored', () => {
+    assert.equal(reasonOf(after({ otherHistory }), 'BackupHealthy'), 'BackupExists');
+    for (const [change, expected] of [
+      [{}, otherHistory],
+      [ignoring, undefined],
+      [{ clusterID: 'c2' }, undefined],
+    ] as const)
+      assert.deepEqual(
+        planSchedule(observed(after({ otherHistory }, { ...change, cluster: 'silent' }))).status?.otherHistory,
+        expected,
+      );
   });
 });
