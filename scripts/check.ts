@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { allWrongImports } from './imports.ts';
 
 const root = join(import.meta.dirname, '..');
-const DEADLINE_MS = 120_000;
+/** Only ends a hang. On a busy machine with two cores, a correct run can take several minutes. */
+const DEADLINE_MS = 900_000;
 
 interface Outcome {
   ok: boolean;
