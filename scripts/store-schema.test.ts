@@ -24,6 +24,7 @@ describe('the snapshot location schema', () => {
       'EtcdCluster spec.bootstrap.restore.source',
       'EtcdCluster spec.recovery.source',
       'EtcdPolicy spec.defaults.backup.destination',
+      'EtcdQuorum spec.backup.destination',
       'EtcdQuorum spec.recovery.source',
       'EtcdQuorum spec.restore.source',
       'EtcdRestore spec.source',

@@ -139,9 +139,9 @@ const prove = async (h: ArchiverHarness, archive: ArchiveProofReport) => {
   return fetch;
 };
 
-for (const [result, reason] of [
-  ['Damaged', 'ArchiveDamaged'],
-  ['Different', 'ArchiveDiffers'],
+for (const [result, reason, wording] of [
+  ['Damaged', 'ArchiveDamaged', 'passed its restore test, but the archive failed'],
+  ['Different', 'ArchiveDiffers', 'and the archive differ'],
 ] as const) {
   test(`${reason} reaches the archiver once, and lasts until the archive passes a test`, async () => {
     const h = await startArchiving();
@@ -155,7 +155,7 @@ for (const [result, reason] of [
     const expected = { directory: 'team-a/demo_archive', testedRevision: '5', damaged: ['x'] };
     assert.deepEqual(JSON.parse(fetch?.env?.[0]?.value ?? '').archive, expected);
     assert.equal(fetch?.resources?.limits, undefined);
-    assert.match(h.health(), new RegExp(`^False ${reason}: snapshot .* passed its restore test, but .*x is bad$`));
+    assert.match(h.health(), new RegExp(`^False ${reason}: snapshot .* ${wording}: x is bad$`));
 
     h.agent.archive = { damaged: [] };
     await prove(h, { result: 'Equal', revision: '10', message: '' });
@@ -169,7 +169,7 @@ test('damage that the archiver finds is reported until the object has left the a
   const h = await startArchiving();
   h.agent.archive = { damaged: ['x'] };
   await h.run(30);
-  assert.match(h.health(), /^False ArchiveDamaged: the archiver cannot read x$/);
+  assert.match(h.health(), /^False ArchiveDamaged: the archiver cannot use x$/);
   assert.equal(h.countWrites('create pods'), 0);
   // It may only have forgotten the name in a restart, so its successor is asked.
   h.agent.archive = { damaged: [] };
