@@ -5,7 +5,6 @@ import { createServer } from 'node:http';
 import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
 import { omitUndefined } from '../../api/omit-undefined.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
-import { findOtherHistory } from '../core/histories/lineage.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../core/snapshots/agent-job.ts';
 import { retentionRules } from '../core/snapshots/schedule-plan.ts';
 import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../core/snapshots/snapshot-job.ts';
@@ -14,8 +13,7 @@ import { archiveLocation } from '../core/store/archive.ts';
 import { storeOf } from '../core/store/stores.ts';
 import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/snapshot-store.ts';
 import { applyRetention, type RetentionRequest } from './apply-retention.ts';
-import { readBackups } from './histories/read-backups.ts';
-import { recordLineage } from './histories/record-lineage.ts';
+import { surveyHistories } from './histories/record-lineage.ts';
 import { readMemberCredentials } from './member-credentials.ts';
 import { openStore } from './open-store.ts';
 import { readRequest } from './read-request.ts';
@@ -67,18 +65,14 @@ const runRetention = async (of: {
   }
 };
 
-/**
- * Records where the cluster's data comes from, and looks for data that it does not have. Never throws, because the
- * credentials of a schedule without continuous backup may not cover the directory of the archive.
- */
+/** Never throws, because the snapshot is stored. The next one looks again. */
 const surveyDestination = async (
   store: SnapshotStore,
   { cluster, destination, schedule }: SnapshotRequest,
 ): Promise<EtcdSnapshotStatus['otherHistory']> => {
   try {
     const location = archiveLocation(destination, { namespace: cluster.namespace, cluster: cluster.name });
-    await recordLineage(store, location, cluster, schedule?.ifExists === 'Ignore');
-    const other = findOtherHistory((await readBackups(store, location, 'some')).histories, cluster.clusterID);
+    const other = await surveyHistories(store, location, cluster, schedule?.ifExists === 'Ignore');
     return other && { clusterID: other.clusterID, revision: other.lastRevision, time: other.time };
   } catch (error) {
     process.stderr.write(`cannot look for the backups of other clusters: ${String(error)}\n`);

@@ -7,6 +7,7 @@ import type { Rule } from './cluster/rule.ts';
 import type { ClusterState } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
+import { reopenArchive } from './histories/closing.ts';
 import { lowerBudget, setBudget } from './members/disruption-budget.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients } from './members/identity.ts';
@@ -26,6 +27,7 @@ const ACTING: ReadonlySet<Rule<never>> = new Set([
   lockConfig,
   openToClients,
   labelOldPods,
+  reopenArchive,
 ]);
 
 /** The status depends on what these rules find, but their actions are left out. */

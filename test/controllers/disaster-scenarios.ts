@@ -147,6 +147,46 @@ export const disasterScenarios: readonly Scenario[] = [
     },
   },
   {
+    name: 'keeps the restored volume while a repeated search fails',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      harness.kubelet.setSearchResult(found());
+      harness.kubelet.holdSeedPods(/-seed$/);
+      harness.apply({ replicas: 1, backup });
+      await harness.until((now) => activeSeedPod(now) !== undefined, 'a volume is being seeded');
+      const volumes = harness.volumes.map(({ metadata }) => metadata.uid);
+      await harness.clock.advance(600_000);
+      harness.kubelet.setSearchResult('Unreachable: connect ECONNREFUSED');
+      harness.kubelet.holdSeedPods(undefined);
+      await harness.until((now) => conditionOf(now, 'Degraded') === 'True StoreUnreachable', 'the search has failed');
+      await harness.advance(60_000);
+      harness.kubelet.setSearchResult(found());
+      await harness.settled();
+      assert.deepEqual(
+        harness.volumes.map(({ metadata }) => metadata.uid),
+        volumes,
+      );
+    },
+    verify: assertRestored,
+  },
+  {
+    name: 'gives up starting empty if ifExists is added before the members run',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      harness.kubelet.setSearchResult(found());
+      harness.kubelet.makeUnschedulable(/^demo-0-/);
+      harness.apply({ replicas: 1 });
+      await harness.until(({ pods }) => pods.length > 0, 'an attempt has begun');
+      harness.edit({ backup });
+      await harness.advance(5_000);
+      harness.kubelet.makeUnschedulable(undefined);
+      await harness.settled();
+    },
+    verify: assertRestored,
+  },
+  {
     name: 'reports a restore that lacks the root password as stalled',
     skipCrashes: true,
     setup: loseCluster,
@@ -242,6 +282,36 @@ export const disasterScenarios: readonly Scenario[] = [
       await harness.advance(45_000);
       await harness.settled();
       await harness.put('key', 'resumed');
+    },
+  },
+  {
+    name: 'closes the archive before a pause although a Pod is stuck on a lost node',
+    skipCrashes: true,
+    setup: archiving,
+    run: async (harness) => {
+      const { metadata, spec } = harness.podOf((harness.leader() + 1) % 3);
+      harness.kubelet.loseNode(spec?.nodeName ?? '');
+      harness.remove(resources.pods, metadata.name);
+      harness.edit({ replicas: 0 });
+      await untilBlocked(harness);
+      harness.kubelet.restoreNode(spec?.nodeName ?? '');
+      harness.edit({ replicas: 3 });
+      await harness.advance(45_000);
+      await harness.settled();
+    },
+  },
+  {
+    name: 'unblocks writes if the cluster is suspended instead of paused',
+    skipCrashes: true,
+    setup: archiving,
+    run: async (harness) => {
+      harness.edit({ replicas: 0 });
+      await untilBlocked(harness);
+      harness.edit({ replicas: 3, suspend: true });
+      await harness.advance(10_000);
+      await harness.put('key', 'accepted');
+      harness.edit({ suspend: false });
+      await harness.settled();
     },
   },
 ];

@@ -173,20 +173,6 @@ export const undeleteScenarios: readonly Scenario[] = [
     verify: assertResumed,
   },
   {
-    name: 'resumes from the retained volumes even if the spec names a snapshot to bootstrap from',
-    setup: bootstrappedWith({ replicas: 1 }),
-    run: async (harness) => {
-      const clusterID = harness.quorum?.status?.clusterID;
-      await deleteCluster(harness, 1);
-      const restore = { source: { pvc: { claimName: 'backups', subPath: 'old.db' } } };
-      harness.apply({ replicas: 1, bootstrap: { restore } });
-      await harness.settled();
-      await assertSameCluster(harness, clusterID);
-    },
-    verify: assertResumed,
-    skipCrashes: true,
-  },
-  {
     name: 'keeps volumes indefinitely with retention Retain, and resumes the cluster from them',
     setup: bootstrappedWith({ replicas: 1, storage: { size: '1Gi', retention: 'Retain' } }),
     run: async (harness) => {

@@ -28,7 +28,7 @@ import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
 import { sync } from '../copy-data.ts';
 import { clearWork, type Fetched, type FetchRequest } from '../fetch-snapshot.ts';
-import { readBackups } from '../histories/read-backups.ts';
+import { ignoreAccessDenied, readBackups } from '../histories/read-backups.ts';
 import type { SavedSnapshot } from '../save-snapshot.ts';
 import type { SnapshotKeys } from '../snapshot-keys.ts';
 import { Unrestorable } from '../unrestorable.ts';
@@ -89,7 +89,7 @@ const describeCandidates = (candidates: readonly Candidate[]): string =>
 
 /** Follows the line of restores and recoveries to its end. The history written last may be that of an empty cluster. */
 const selectTip = async (store: SnapshotStore, location: StoreLocation): Promise<string | undefined> => {
-  const { archiveURI, histories } = await readBackups(store, location, 'none');
+  const { archiveURI, histories } = await readBackups(store, location, 'archive');
   const tips = findTips(histories);
   if (tips.length > 1 || tips[0]?.hasDiverged === true) {
     const problem = tips.length > 1 ? 'several histories' : 'a history that its cluster did not continue';
@@ -173,6 +173,18 @@ const assertPacksAgree = async (
   }
 };
 
+/** Only an archiver reopens an archive, so a cluster that resumed without one has left its final revision behind. */
+const readFinalRevision = async (
+  { store, location, clusterID }: ArchiveStore,
+  { objects, markers }: Listing,
+): Promise<number | undefined> => {
+  const final = findFinalRevision(markers, findHead(objects));
+  if (final === undefined) return undefined;
+  const backups = await readBackups(store, location, 'snapshots').catch(ignoreAccessDenied);
+  const last = backups?.histories.find((one) => one.clusterID === clusterID)?.lastRevision;
+  return Number(last ?? 0) > final ? undefined : final;
+};
+
 /** Appends the digest that ends a snapshot. */
 const appendDigest = async (path: string): Promise<SavedSnapshot> => {
   const hash = createHash('sha256');
@@ -232,8 +244,8 @@ export const fetchArchive = async (
   // A pack, the segments that it replaced or an older base snapshot may stand in for an unusable object.
   for (;;) {
     const listing = await archive.list();
-    const { objects, incomplete, rejected, markers } = listing;
-    const final = findFinalRevision(markers, findHead(objects));
+    const { objects, incomplete, rejected } = listing;
+    const final = await readFinalRevision(archive, listing);
     if (wanted.closed === true && final === undefined) {
       const detail = `${archive.uri} has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead`;
       throw new Unrestorable('ArchiveOpen', detail);

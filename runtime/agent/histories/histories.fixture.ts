@@ -24,7 +24,7 @@ import { createHeartbeatTask } from '../archiver/heartbeat.ts';
 import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
 import { fetchSnapshot } from '../fetch-snapshot.ts';
-import { recordLineage } from './record-lineage.ts';
+import { surveyHistories } from './record-lineage.ts';
 import { search } from './search.ts';
 
 export const LOCATION = { kind: 'pvc', claimName: 'backups', subPath: 'ns/demo_archive' } as const;
@@ -42,6 +42,8 @@ export type Cluster = {
   rows: readonly Row[];
   /** The last revision that its archiver has stored. */
   archived?: number;
+  /** What its last snapshot reported. */
+  otherHistory?: string | undefined;
 };
 
 export const revisionOf = ({ first, rows }: Cluster): number => Math.max(first, rows.at(-1)?.revision ?? 0);
@@ -49,7 +51,10 @@ export const revisionOf = ({ first, rows }: Cluster): number => Math.max(first, 
 /** Every write advances the store's clock by a second. */
 const createMemoryStore = () => {
   const objects = new Map<string, { bytes: Uint8Array; modified: number }>();
-  const state = { now: at(0), listingEndsAfter: Number.POSITIVE_INFINITY };
+  const state = { now: at(0), listingEndsAfter: Number.POSITIVE_INFINITY, denied: /^$/ };
+  const authorize = (key: string): void => {
+    if (state.denied.test(key)) throw new StoreError('AccessDenied', key, 'denied');
+  };
   const describe = (key: string) => {
     const { bytes, modified = 0 } = objects.get(key) ?? {};
     return bytes && { key, sizeBytes: BigInt(bytes.length), modified, owner: undefined };
@@ -62,12 +67,14 @@ const createMemoryStore = () => {
       objects.set(key, { bytes, modified: state.now });
     },
     async *read(key) {
+      authorize(key);
       const { bytes } = objects.get(key) ?? {};
       if (bytes === undefined) throw new StoreError('NotFound', `read ${key}`, 'no such object');
       yield bytes;
     },
     find: async (key) => describe(key),
     async *list(prefix) {
+      authorize(prefix);
       const keys = [...objects.keys()].filter((key) => key.startsWith(prefix)).sort();
       yield* keys.slice(0, state.listingEndsAfter).flatMap((key) => describe(key) ?? []);
       if (keys.length > state.listingEndsAfter) throw new StoreError('Unavailable', `list ${prefix}`, 'it ended early');
@@ -184,7 +191,7 @@ export const openDestination = async () => {
     snapshot: async (cluster: Cluster, memberID = '1', replacesAll = false): Promise<string> => {
       serial += 1;
       const key = await storeDatabase(cluster, `ns/demo/nightly-${serial}.db`, memberID);
-      await recordLineage(store, LOCATION, identityOf(cluster), replacesAll);
+      cluster.otherHistory = (await surveyHistories(store, LOCATION, identityOf(cluster), replacesAll))?.clusterID;
       return key;
     },
     heartbeat: async (cluster: Cluster): Promise<void> => {

@@ -16,6 +16,16 @@ export type ReadBackups = StoredBackups & {
   readonly lastActive: ReadonlyMap<string, number>;
 };
 
+const NO_ARCHIVE = {
+  lineage: undefined,
+  usable: [],
+  unusable: [],
+  markers: [],
+  baseWriter: undefined,
+  time: 0,
+  logModified: undefined,
+} as const;
+
 const readHistory = async (
   archive: ArchiveStore,
   time: number,
@@ -54,27 +64,32 @@ const describeUnidentified = (
 
 /**
  * @param location the directory of the archive, whether or not there is one
- * @param snapshots how many of the snapshots next to it to read; `some` is enough to find all cluster IDs
+ * @param parts whether to read the archive, the snapshots next to it, or both
  */
 export const readBackups = async (
   store: SnapshotStore,
   location: StoreLocation,
-  snapshots: 'all' | 'some' | 'none',
+  parts: 'all' | 'archive' | 'snapshots',
 ): Promise<ReadBackups> => {
   const root = rootOf(location);
   const directory = root.replace(/_archive\/$/, '/');
-  const listed = snapshots === 'none' ? [] : await readSnapshots(store, directory, snapshots === 'some');
+  // An archive that was copied to another name has no snapshots next to it.
+  const listed = parts === 'archive' || directory === root ? [] : await readSnapshots(store, directory);
   const found = Map.groupBy(
     listed.flatMap(({ key, manifest, ...file }) =>
       manifest instanceof Error ? [] : [{ uri: store.uri(key), manifest, ...file }],
     ),
     ({ manifest }) => manifest.clusterID,
   );
-  const archived = await listClusterIDs(store, location);
+  const archived = parts === 'snapshots' ? new Map<string, number>() : await listClusterIDs(store, location);
   const histories: StoredHistory[] = [];
   const lastActive = new Map<string, number>();
   for (const id of new Set([...archived.keys(), ...found.keys()])) {
-    const read = await readHistory(new ArchiveStore(store, location, id), archived.get(id) ?? 0, found.get(id) ?? []);
+    const [time, snapshots] = [archived.get(id) ?? 0, found.get(id) ?? []];
+    const read =
+      parts === 'snapshots'
+        ? { history: summarizeHistory({ ...NO_ARCHIVE, clusterID: id, snapshots }), lastActive: 0 }
+        : await readHistory(new ArchiveStore(store, location, id), time, snapshots);
     histories.push(read.history);
     if (read.lastActive > 0) lastActive.set(id, read.lastActive);
   }
@@ -86,6 +101,12 @@ export const readBackups = async (
     ...(isNewest ? describeUnidentified(store, newest) : {}),
     lastActive,
   };
+};
+
+/** The credentials of a restore may cover only the archive, and those of a schedule only the snapshots. */
+export const ignoreAccessDenied = (error: unknown): undefined => {
+  if (error instanceof StoreError && error.reason === 'AccessDenied') return undefined;
+  throw error;
 };
 
 export const backupsCommand = async (): Promise<StoredBackups> => {

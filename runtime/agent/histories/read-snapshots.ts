@@ -25,18 +25,8 @@ export const tryReadManifest = (store: SnapshotStore, key: string): Promise<Snap
     throw error;
   });
 
-const isSameWriter = ({ manifest: a }: ListedSnapshot, { manifest: b }: ListedSnapshot): boolean =>
-  !(a instanceof Error || b instanceof Error) && a.clusterID === b.clusterID && a.clusterUID === b.clusterUID;
-
-/**
- * Oldest first.
- * @param isSample whether to skip the snapshots between two of the same cluster, of which there may be thousands
- */
-export const readSnapshots = async (
-  store: SnapshotStore,
-  directory: string,
-  isSample: boolean,
-): Promise<readonly ListedSnapshot[]> => {
+/** Oldest first. */
+export const readSnapshots = async (store: SnapshotStore, directory: string): Promise<readonly ListedSnapshot[]> => {
   const files = new Map<string, Omit<ListedSnapshot, 'manifest'>>();
   const add = ({ key: listed, sizeBytes, modified }: StoredObject): void => {
     const key = keyOfManifest(listed) ?? listed;
@@ -51,19 +41,5 @@ export const readSnapshots = async (
     ...file,
     manifest: await tryReadManifest(store, file.key),
   });
-  const [first, last] = [listed[0], listed.at(-1)];
-  if (!isSample || first === undefined || last === undefined || first === last)
-    return Readable.from(listed).map(read, { concurrency: CONCURRENT_READS }).toArray();
-  const bisect = async (from: ListedSnapshot, files: typeof listed, to: ListedSnapshot): Promise<ListedSnapshot[]> => {
-    const half = files.length >> 1;
-    if (files[half] === undefined || isSameWriter(from, to)) return [];
-    const middle = await read(files[half]);
-    return [
-      ...(await bisect(from, files.slice(0, half), middle)),
-      middle,
-      ...(await bisect(middle, files.slice(half + 1), to)),
-    ];
-  };
-  const [from, to] = await Promise.all([read(first), read(last)]);
-  return [from, ...(await bisect(from, listed.slice(1, -1), to)), to];
+  return Readable.from(listed).map(read, { concurrency: CONCURRENT_READS }).toArray();
 };

@@ -1,28 +1,62 @@
 /** Keeps the record of a running cluster's history up to date. The archiver and scheduled snapshots both do this. */
 import { equalJson } from '../../../api/equal-json.ts';
-import { extendLineage } from '../../core/histories/lineage.ts';
+import type { StoredBackups, StoredHistory } from '../../../api/histories.ts';
+import { extendLineage, findOtherHistory, type Lineage } from '../../core/histories/lineage.ts';
 import type { ArchiverRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
 import { ArchiveStore } from '../archive/archive-store.ts';
 import { readLineage, writeLineage } from './lineage-file.ts';
-import { readBackups } from './read-backups.ts';
+import { ignoreAccessDenied, readBackups } from './read-backups.ts';
 
-/**
- * A cluster that started empty and has replaced nothing needs no record.
- * @param location the directory of the archive, whether or not there is one
- */
-export const recordLineage = async (
-  store: SnapshotStore,
-  location: StoreLocation,
-  cluster: ArchiverRequest['cluster'],
-  replacesAll = false,
-): Promise<void> => {
-  if (!replacesAll && (cluster.parents ?? cluster.source ?? cluster.corruptMembers) === undefined) return;
-  const archive = new ArchiveStore(store, location, cluster.clusterID);
-  const backups = await readBackups(store, location, 'some');
+type Cluster = ArchiverRequest['cluster'];
+
+const updateLineage = async (
+  archive: ArchiveStore,
+  backups: StoredBackups,
+  cluster: Cluster,
+  replacesAll: boolean,
+): Promise<Lineage> => {
   const before = await readLineage(archive);
   const lineage = extendLineage(backups, cluster, before, replacesAll);
   const isEmpty = lineage.parents.length + lineage.sources.length + lineage.corruptMembers.length === 0;
   if (!isEmpty && !equalJson(lineage, before)) await writeLineage(archive, lineage);
+  return lineage;
+};
+
+/**
+ * A cluster that started empty and has replaced nothing needs no record.
+ * @param location the directory of the archive
+ */
+export const recordLineage = async (store: SnapshotStore, location: StoreLocation, cluster: Cluster): Promise<void> => {
+  if ((cluster.parents ?? cluster.source ?? cluster.corruptMembers) === undefined) return;
+  const archive = new ArchiveStore(store, location, cluster.clusterID);
+  await updateLineage(archive, await readBackups(store, location, 'all'), cluster, false);
+};
+
+/**
+ * Records the lineage after a snapshot, and returns the newest data that the cluster neither continues nor has replaced.
+ * @param location the directory of the archive, whether or not there is one
+ * @param replacesAll whether the user has given up all other histories
+ */
+export const surveyHistories = async (
+  store: SnapshotStore,
+  location: StoreLocation,
+  cluster: Cluster,
+  replacesAll: boolean,
+): Promise<StoredHistory | undefined> => {
+  const { clusterID } = cluster;
+  const backups =
+    (await readBackups(store, location, 'all').catch(ignoreAccessDenied)) ??
+    (await readBackups(store, location, 'snapshots'));
+  const archive = new ArchiveStore(store, location, clusterID);
+  const { parents } =
+    (await updateLineage(archive, backups, cluster, replacesAll).catch(ignoreAccessDenied)) ??
+    extendLineage(backups, cluster, undefined, replacesAll);
+  // Any history that is left would make the next snapshot due at once, over and over.
+  if (replacesAll) return undefined;
+  return findOtherHistory(
+    backups.histories.map((one) => (one.clusterID === clusterID ? { ...one, parents } : one)),
+    clusterID,
+  );
 };

@@ -1,16 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { findOtherHistory } from '../../core/histories/lineage.ts';
 import { parseSearchReport } from '../../core/histories/search.ts';
-import {
-  ARCHIVE_URI,
-  type Cluster,
-  type Destination,
-  LOCATION,
-  openDestination,
-  revisionOf,
-} from './histories.fixture.ts';
-import { readBackups } from './read-backups.ts';
+import { ARCHIVE_URI, type Cluster, type Destination, openDestination, revisionOf } from './histories.fixture.ts';
 
 const RESTORE = { ifExists: 'Restore' } as const;
 
@@ -25,9 +16,6 @@ const archived = async (d: Destination, settings: Partial<Cluster> = {}): Promis
   d.state.now += 600_000;
   return cluster;
 };
-
-const otherHistory = async (d: Destination, { clusterID }: Cluster): Promise<string | undefined> =>
-  findOtherHistory((await readBackups(d.store, LOCATION, 'some')).histories, clusterID)?.clusterID;
 
 describe('the search for backups', () => {
   test('lets the first cluster start at revision 1, and a second one empty above it', async () => {
@@ -144,13 +132,73 @@ describe('a cluster that started empty', () => {
       await using d = await openDestination();
       const [earlier, empty] = [d.create(), d.create()];
       for (const cluster of [earlier, earlier, earlier, empty, empty, empty]) await d.snapshot(cluster);
-      assert.equal(await otherHistory(d, empty), earlier.clusterID);
+      assert.equal(empty.otherHistory, earlier.clusterID);
       const parents = [empty, earlier].map(({ clusterID }) => ({ clusterID }));
       const current = decision === 'ignore' ? empty : d.create({ uid: empty.uid, first: 1e9, ancestry: { parents } });
       await d.snapshot(current, '1', decision === 'ignore');
-      assert.equal(await otherHistory(d, current), undefined);
+      assert.equal(current.otherHistory, undefined);
       assert.equal((await d.search(RESTORE)).source?.clusterID, current.clusterID);
     }
+  });
+
+  test('finds it with credentials that cover only the snapshots', async () => {
+    await using d = await openDestination();
+    d.state.denied = /_archive/;
+    const [earlier, empty] = [d.create(), d.create()];
+    for (const cluster of [earlier, empty]) await d.snapshot(cluster);
+    assert.equal(empty.otherHistory, earlier.clusterID);
+  });
+});
+
+describe('a running cluster', () => {
+  const latest = `${ARCHIVE_URI}?latest`;
+  const successorOf = (d: Destination, cluster: Cluster, settings: Partial<Cluster> = {}): Promise<Cluster> =>
+    archived(d, {
+      first: revisionOf(cluster) + 1e10,
+      rows: cluster.rows,
+      ancestry: { parents: [{ clusterID: cluster.clusterID, revision: String(revisionOf(cluster)) }] },
+      ...settings,
+    });
+
+  test('does not take its successor for the source that it was restored from', async () => {
+    await using d = await openDestination();
+    const second = await successorOf(d, await archived(d), { ancestry: { source: latest } });
+    const third = await successorOf(d, second);
+    d.write(second);
+    await d.snapshot(second);
+    assert.equal(second.otherHistory, third.clusterID);
+    assert.equal((await d.search(RESTORE)).reason, 'BackupExists');
+  });
+
+  test('finds the source of an earlier release, which recorded no parents, after a restore in place', async () => {
+    await using d = await openDestination();
+    const second = await successorOf(d, await archived(d), { ancestry: {} });
+    const third = await successorOf(d, second, { uid: second.uid, ancestry: {} });
+    third.ancestry = { source: latest, parents: [{ clusterID: second.clusterID }] };
+    await d.snapshot(third);
+    assert.equal(third.otherHistory, undefined);
+  });
+
+  test('reports a trial restore between two of its snapshots, but not once it is given up', async () => {
+    await using d = await openDestination();
+    const original = d.create();
+    await d.snapshot(original);
+    const trial = d.create({ first: 2e10, ancestry: { parents: [{ clusterID: original.clusterID, revision: '1' }] } });
+    await d.snapshot(trial);
+    await d.snapshot(original);
+    assert.equal(original.otherHistory, trial.clusterID);
+    await d.snapshot(original, '1', true);
+    assert.equal(original.otherHistory, undefined);
+  });
+
+  test('that resumed without an archiver does not count as closed once it has a later snapshot', async () => {
+    await using d = await openDestination();
+    const cluster = await archived(d);
+    await d.mark(cluster, 'closed');
+    assert.deepEqual(await d.restore({ closed: true } as never), cluster.rows);
+    d.write(cluster);
+    await d.snapshot(cluster);
+    await assert.rejects(d.restore({ closed: true } as never), /has not been closed/);
   });
 });
 

@@ -92,7 +92,7 @@ const isInUse = async (
   const remainingMs = lastActive + SILENCE_MS - storeTime;
   if (remainingMs > WATCH_MS.max) return true;
   await sleep(Math.max(WATCH_MS.min, remainingMs));
-  return (await readBackups(store, location, 'none')).lastActive.get(clusterID) !== lastActive;
+  return (await readBackups(store, location, 'archive')).lastActive.get(clusterID) !== lastActive;
 };
 
 const toReport = (

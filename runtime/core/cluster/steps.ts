@@ -421,7 +421,8 @@ export type Step =
     }
   /** Makes etcd reject all writes so that the archive at `uri` can be closed, and then records the time. */
   | { readonly do: 'BlockWrites'; readonly reason: Reason; readonly uri: string }
-  | { readonly do: 'UnblockWrites' }
+  /** With `leavesClosed`, no archiver has reopened the archive. */
+  | { readonly do: 'UnblockWrites'; readonly leavesClosed?: true }
   /** Like `Seed`, but from a stored snapshot into the first volume of a new cluster. */
   | {
       readonly do: 'SeedFromSnapshot';

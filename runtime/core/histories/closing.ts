@@ -28,7 +28,7 @@ const isDeleting = ({ quorum, observed: { etcdCluster } }: Listed): boolean =>
 
 export const closeArchive: Rule = {
   evaluate: (s) => {
-    if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).some(({ deleting }) => deleting))
+    if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).every(({ deleting }) => deleting))
       return undefined;
     const { archive, now } = s.observed;
     const stop = pause.evaluate(s);
@@ -38,8 +38,11 @@ export const closeArchive: Rule = {
     const { writesBlockedAt } = s.quorum.status;
     const blocked = blockedRevisions(s);
     if (finalRevision !== undefined && blocked.includes(finalRevision)) return undefined;
-    if (writesBlockedAt === undefined && !isArchiving(archive.status, s.clusterID)) return undefined;
-    if (writesBlockedAt === undefined || now - Date.parse(writesBlockedAt) < CLOSE_TIMEOUT_MS) {
+    const canClose =
+      writesBlockedAt === undefined
+        ? isArchiving(archive.status, s.clusterID)
+        : now - Date.parse(writesBlockedAt) < CLOSE_TIMEOUT_MS;
+    if (canClose) {
       return writesBlockedAt === undefined || blocked.length === 0
         ? { do: 'BlockWrites', reason, uri }
         : wait(reason, `waiting for the archiver to close ${uri}`, STARTING_RECHECK_MS);
@@ -48,7 +51,7 @@ export const closeArchive: Rule = {
       ? {
           ...stop,
           reason: 'ArchiveOpen',
-          why: `replicas is 0, but ${uri} was not closed in time and may lack the last writes`,
+          why: `replicas is 0, but ${uri} could not be closed and may lack the last writes`,
         }
       : undefined;
   },
@@ -62,11 +65,12 @@ export const reopenArchive: Rule<Listed> = {
     const { writesBlockedAt } = s.quorum.status;
     if (blockedRevisions(s).length === 0) return writesBlockedAt === undefined ? undefined : { do: 'UnblockWrites' };
     const { clusterID, windows, finalRevision } = archive?.status ?? {};
-    const isOpen =
-      archive === undefined || (clusterID === s.clusterID && windows !== undefined && finalRevision === undefined);
+    if (clusterID === s.clusterID && windows !== undefined && finalRevision === undefined)
+      return { do: 'UnblockWrites' };
     const startedAt = Math.min(...allPods(s).map(({ container }) => container.startedAt ?? now));
-    return isOpen || now - Math.max(startedAt, Date.parse(writesBlockedAt ?? '') || 0) >= REOPEN_TIMEOUT_MS
-      ? { do: 'UnblockWrites' }
+    return archive === undefined ||
+      now - Math.max(startedAt, Date.parse(writesBlockedAt ?? '') || 0) >= REOPEN_TIMEOUT_MS
+      ? { do: 'UnblockWrites', leavesClosed: true }
       : wait('Starting', 'writes are blocked until the archiver has reopened the archive', STARTING_RECHECK_MS);
   },
 };

@@ -92,6 +92,26 @@ export const MAX_LINEAGE_ITEMS = 200;
 type Writer = { readonly uid: string; readonly clusterID: string } & Ancestry;
 
 /**
+ * The history that a cluster was bootstrapped from. A target such as `latest` meant the end of the line at that time, so
+ * it must not be resolved among the cluster's own or later histories.
+ */
+const findBootstrapHistory = (
+  backups: StoredBackups,
+  { uid, clusterID, parents = [], source }: Writer,
+): StoredHistory | undefined => {
+  // The search before the bootstrap has named the parents, with their revisions.
+  if (source === undefined || parents.some(({ revision }) => revision !== undefined)) return undefined;
+  const own = backups.histories.find((one) => one.clusterID === clusterID && hasData(one));
+  const histories = backups.histories.filter(
+    (one) =>
+      one.clusterID !== clusterID &&
+      !one.writers.includes(uid) &&
+      (own === undefined || BigInt(one.firstRevision) < BigInt(own.firstRevision)),
+  );
+  return findHistoryOfSource({ ...backups, histories }, source);
+};
+
+/**
  * Adds what the controller knows to a history's record. The parents of its parents are included, so that the line
  * holds if a history in the middle is deleted.
  *
@@ -99,16 +119,17 @@ type Writer = { readonly uid: string; readonly clusterID: string } & Ancestry;
  */
 export const extendLineage = (
   backups: StoredBackups,
-  { uid, clusterID, parents: claimed = [], source, corruptMembers = [] }: Writer,
+  writer: Writer,
   before: Lineage | undefined,
   replacesAll: boolean,
 ): Lineage => {
+  const { uid, clusterID, parents: claimed = [], source, corruptMembers = [] } = writer;
   const others = backups.histories.filter((one) => one.clusterID !== clusterID);
   const asParent = ({ clusterID: id, writers, lastRevision }: StoredHistory, revision?: string): Parent =>
     revision === undefined && writers.includes(uid)
       ? { clusterID: id, writers }
       : { clusterID: id, revision: revision ?? lastRevision, writers };
-  const restored = source === undefined ? undefined : findHistoryOfSource({ ...backups, histories: others }, source);
+  const restored = findBootstrapHistory(backups, writer);
   const named = [...claimed, ...(restored === undefined ? [] : [{ clusterID: restored.clusterID }])];
   const direct = named.flatMap(({ clusterID: id, revision }: NonNullable<Ancestry['parents']>[number]) =>
     others.filter((one) => one.clusterID === id).map((history) => ({ history, revision })),

@@ -20,6 +20,8 @@ import { parseSearchReport, type SearchReport } from './search.ts';
 
 /** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
 const COMMITTING_STEPS: readonly Step['do'][] = ['RecordAttempt', 'BeginRestore', 'AdvanceRestore'];
+/** The steps with which an empty cluster goes on starting. */
+const ATTEMPT_STEPS: readonly Step['do'][] = ['BringUp', 'DeletePods', 'Wait'];
 
 /** How long a result holds. One that needs a decision changes mostly through the spec, which ends it at once. */
 const VALID_MS = { start: 120_000, retry: 20_000, undecided: 300_000 };
@@ -72,18 +74,26 @@ const runSearch = (s: Unbootstrapped, backup: NonNullable<Unbootstrapped['quorum
   }
   const isOutdated = observed.now - (pod.finishedAt ?? observed.now) > MAX_REPORT_AGE_MS;
   if (pod.createdFrom !== createdFrom || pod.isNodeLost || isOutdated) return { do: 'EndSearch', pod: named(pod) };
-  if (pod.state !== 'running') return { do: 'EndSearch', pod: named(pod), result: { request, ...reportOf(pod) } };
-  return pod.problem === undefined ? searching : blocked(reportOf(pod), RETRY_MS);
+  const report = reportOf(pod);
+  if (pod.state === 'running') return pod.problem === undefined ? searching : blocked(report, RETRY_MS);
+  // A search that merely failed must not discard a volume that took hours to restore.
+  const kept = pod.state === 'succeeded' ? {} : omitUndefined({ source: last?.source, bump: last?.bump });
+  return { do: 'EndSearch', pod: named(pod), result: { request, ...kept, ...report } };
 };
 
 export const searchBackups: Rule<Unbootstrapped> = {
   about: 'RestoreAtStart',
   evaluate: (s) => {
     const { backup } = s.quorum.spec;
+    const { bootstrap } = s.quorum.status;
     if (backup === undefined) return undefined;
     const next = formFromSnapshot.evaluate(s) ?? formCluster.evaluate(s);
-    if (next === undefined || !COMMITTING_STEPS.includes(next.do)) return undefined;
+    if (next === undefined) return undefined;
     const last = currentSearch(s.quorum);
+    const isAttempting = bootstrap !== undefined && bootstrap.abandoned === undefined;
+    if (last === undefined && isAttempting && ATTEMPT_STEPS.includes(next.do))
+      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: 'spec.backup has changed' };
+    if (!COMMITTING_STEPS.includes(next.do)) return undefined;
     if (last === undefined) return runSearch(s, backup);
     const kind = last.reason === undefined ? 'start' : last.reason === 'BackupExists' ? 'undecided' : 'retry';
     const remainingMs = VALID_MS[kind] - Math.abs(s.observed.now - Date.parse(last.at));

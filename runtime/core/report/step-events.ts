@@ -251,6 +251,14 @@ export const eventForStep = (step: Step): StepEvent | undefined => {
         reason: step.reason,
         message: `blocking writes, so that ${step.uri} can be closed at the final revision`,
       };
+    case 'UnblockWrites':
+      return (
+        step.leavesClosed && {
+          type: 'Warning',
+          reason: 'ArchiveOpen',
+          message: 'accepting writes, although the archive may look closed until an archiver has reopened it',
+        }
+      );
     case 'AbandonRestore':
       return step.done
         ? undefined

@@ -410,7 +410,10 @@ describe('a schedule whose last snapshot is obsolete', () => {
   };
   const ignoring = { spec: { ...observed().spec, ifExists: 'Ignore' } } as const;
   const loss = {
-    archive: { status: { uri: 's3://b/orders_archive', lastLossTime: '2026-11-30T12:05:00.000Z' }, conditions: [] },
+    archive: {
+      status: { uri: 's3://b/orders_archive', clusterID: 'c1', lastLossTime: '2026-11-30T12:05:00.000Z' },
+      conditions: [],
+    },
   };
 
   for (const [why, change] of Object.entries({
