@@ -1685,6 +1685,10 @@ export interface EtcdQuorumOperationRecovery {
    */
   closed?: boolean;
   /**
+   * Whether a Restore began with spec.auth.resetRootPasswordOnRestore.
+   */
+  resetsPassword?: boolean;
+  /**
    * Incarnation of the lost cluster whose slot the new member takes.
    */
   replaces?: string;

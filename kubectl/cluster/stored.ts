@@ -8,7 +8,7 @@ import { ifKnown, type ObservedCluster } from './observed.ts';
 export type ListedHistory = StoredHistory & {
   /** Whether the cluster has this ID now. */
   readonly isCurrent: boolean;
-  /** Whether it was added to last among the histories that nothing replaces. */
+  /** Whether it is the only history that nothing replaces. */
   readonly isNewest: boolean;
   /** The cluster IDs of the histories that continue or replace it. */
   readonly replacedBy: readonly string[];

@@ -212,7 +212,7 @@ export const describeStore = (backups: StoredBackups, context: StoreContext): St
     return {
       ...one,
       isCurrent: one.clusterID === clusterID,
-      isNewest: one === tips[0],
+      isNewest: tips.length === 1 && one === tips[0],
       replacedBy: backups.histories
         .filter((other) => other !== one && !tips.includes(one) && !findTips([one, other]).includes(one))
         .map((other) => other.clusterID),

@@ -18,8 +18,8 @@ export type Opened = {
   readonly keys: string;
   /** etcd's hash of the data; absent if it was not compared with the manifest's. */
   readonly hash?: string;
-  /** Appears in the Pod's log and termination message. */
-  readonly rootPasswordReset?: true;
+  /** Replaces that of the fetch, and becomes a Warning Event. */
+  readonly warning?: string;
 };
 
 const POLL_INTERVAL_MS = 500;
@@ -136,7 +136,8 @@ export const checkCommand = async (
     const checked = await withRootToken({ work, url }, (client) => checkOpenedData(promised, { client, roots: [] }));
     if (newPassword === undefined) return checked;
     await resetRootPassword({ work, url }, newPassword);
-    return { ...checked, rootPasswordReset: true };
+    const warnings = ['the root password was reset to the one in the Secret', promised.warning];
+    return { ...checked, warning: warnings.filter(Boolean).join(', and ') };
   });
   await writeFile(path, JSON.stringify({ ...promised, ...opened }));
   return opened;

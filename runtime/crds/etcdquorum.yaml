@@ -811,6 +811,7 @@ spec:
                         bump: {type: string, description: Amount that a Restore adds to the revision. Defaults to one billion.}
                         sizeBytes: {type: integer, format: int64, description: Size of the data of a Restore.}
                         closed: {type: boolean, description: Whether the data of a Restore ends at the final revision of a closed archive.}
+                        resetsPassword: {type: boolean, description: Whether a Restore began with spec.auth.resetRootPasswordOnRestore.}
                         replaces: {type: string, description: Incarnation of the lost cluster whose slot the new member takes.}
                         lastRevision: {type: string, description: Last revision that the lost cluster is known to have reached.}
                         fencedSince: {type: string, format: date-time, description: When termination of the lost cluster's first Pod was requested.}

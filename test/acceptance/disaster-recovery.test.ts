@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Reason } from '../../api/reasons.ts';
 import { hostAddress } from '../cluster/layout.ts';
 import { openArchiveLab } from '../contract/archive-lab.ts';
-import { waitUntilArchived } from '../e2e/archive.ts';
+import { archiverPod, waitUntilArchived } from '../e2e/archive.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
 import { put, read, writer } from '../e2e/client.ts';
 import { anyMember, loseNamespace, SLOW } from '../e2e/disaster.ts';
@@ -35,6 +35,15 @@ import {
   withDiagnostics,
 } from '../e2e/namespace.ts';
 import { agentImage, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../e2e/runtime.ts';
+import {
+  authSpec,
+  certificatesOf,
+  keySecret,
+  mutualTlsSpec,
+  readValue,
+  rootSecret,
+  securedCluster,
+} from '../e2e/secured-cluster.ts';
 
 const { cluster } = await connected();
 const bucket = await ensureBucket(cluster, 'disaster-recovery');
@@ -202,5 +211,64 @@ test(
     assert.equal((await writes.stop(member)).lost.length, acknowledged);
     assert.ok((await fetchMemberStatus(ns, member)).revision >= 40_000_000_000n);
     await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW);
+  }),
+);
+
+test(
+  '1 GB survives a revoked store key, the loss of the namespace and the loss of the root password',
+  inNamespace('large', async (ns, t) => {
+    const LONG = { deadlineMs: 900_000 };
+    const demo = securedCluster(ns, 'demo', LONG);
+    const keys = keySecret('keys');
+    const spec = {
+      replicas: 1,
+      storage: { size: '8Gi' },
+      resources: { limits: { memory: '3Gi' } },
+      tls: mutualTlsSpec('demo'),
+      auth: authSpec,
+      backup: { ...backup, destination: { ...backup.destination, encryption: { keySecretRef: { name: 'keys' } } } },
+    };
+    const apply = (password: string) =>
+      ns.apply(
+        bucket.secret('s3'),
+        keys,
+        rootSecret(password),
+        ...certificatesOf(ns, 'demo'),
+        etcdCluster('demo', spec),
+      );
+    await apply('first');
+    await demo.waitForAuth();
+    await waitUntilArchived(ns);
+    const value = randomBytes(750_000).toString('base64');
+    await demo.asRoot('first', async (client) => {
+      for (let n = 0; n < 1_000; n += 1) await client.put(`large/${n}`, value, { timeoutMs: 30_000 });
+    });
+    const { length: windows } = (await waitUntilArchived(ns)).windows;
+
+    const archiver = (await archiverPod(ns)).metadata.uid;
+    await ns.apply(bucket.secret('s3', 'revoked'));
+    await eventually(
+      'the archiver is denied',
+      async () => {
+        await demo.asRoot('first', (client) => client.put('key', 'denied'));
+        assert.match(await ns.kubectl(['logs', (await archiverPod(ns)).metadata.name]), /AccessDenied/);
+      },
+      { ...SLOW, everyMs: 2_000 },
+    );
+    await demo.asRoot('first', (client) => client.put('key', 'last'));
+    await ns.apply(bucket.secret('s3'));
+    assert.equal((await waitUntilArchived(ns)).windows.length, windows, 'no gap');
+    assert.equal((await archiverPod(ns)).metadata.uid, archiver);
+
+    await loseNamespace(ns);
+    await apply('second');
+    await condition(() => getCluster(ns, 'demo'), 'Stalled', { reason: 'AuthCredentialsRejected' }, LONG);
+    const started = performance.now();
+    await edit(ns, 'demo', { auth: { ...authSpec, resetRootPasswordOnRestore: true } });
+    await demo.waitForAuth();
+    t.diagnostic(`restored ${Math.round((performance.now() - started) / 1_000)} s after allowing the reset`);
+    await demo.waitForPassword('second', 'first');
+    assert.equal(await demo.asRoot('second', (client) => readValue(client, 'key')), 'last');
+    assert.ok((await demo.asRoot('second', (client) => readValue(client, 'large/999'))) === value);
   }),
 );

@@ -138,7 +138,8 @@ describe('the archiver', { concurrency: 3 }, () => {
     archiver = await lab.startArchiver(settings);
     await archiver.until(({ problems }) => problems.some(({ forMs }) => forMs > 3_000));
     await diverged(/another history/);
-    await using restored = await lab.restore({ latest: true });
+    await assert.rejects(lab.fetchTo({ latest: true }), /did not continue/);
+    await using restored = await lab.restore({ latest: true, clusterID: lab.archive.clusterID });
     assert.equal(String((await restored.client.get('a'))?.value), 'original');
   });
 

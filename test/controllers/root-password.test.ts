@@ -128,6 +128,27 @@ describe('a seed Pod', () => {
   }
 
   it(
+    'starts over if the reset is allowed after a new cluster was locked out',
+    withAuth(
+      async (harness) => {
+        harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), `pvc://backups/${KEY}`);
+        await uninstall(harness);
+        await harness.until((now) => now.volumes.length === 0 && !storedPasswords(now), 'nothing remains');
+        setRootPassword(harness, 'second');
+        harness.apply({ ...SPEC, bootstrap: { restore: { source } } });
+        await harness.until(
+          ({ quorum }) =>
+            quorum?.status?.conditions?.some(({ reason }) => reason === 'AuthCredentialsRejected') === true,
+          'it is locked out',
+        );
+        harness.edit(reset);
+        assert.equal(resets(await checkStep(harness)), true);
+      },
+      { storage: { size: '1Gi', retainFor: '0h' } },
+    ),
+  );
+
+  it(
     'does not reset the password for an in-memory member, whose own Pod restores the old one again',
     withAuth(async (harness) => {
       await uninstall(harness);

@@ -80,7 +80,7 @@ describe('the listing of a store', () => {
   it('shows the histories of earlier clusters and how they relate', async () => {
     for (const command of [restore, list]) {
       const { output, container } = await run(running(), command, demo, holding(history('c1'), ...LINE));
-      assert.match(output, /Cluster ID c1: current, newest, not closed, up to revision 200/);
+      assert.match(output, /Cluster ID c1: current, not closed, up to revision 200/);
       assert.match(output, /Cluster ID b2: not replaced, closed.*\n +ARCHIVE.*\n +restorable/);
       assert.match(output, /Cluster ID b1: replaced by b2/);
       assert.equal(container?.image, 'runtime:2');

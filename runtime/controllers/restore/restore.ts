@@ -18,6 +18,7 @@ import {
 import { seed } from './seed.ts';
 
 export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRestore'>): Promise<Outcome> => {
+  const reset = omitUndefined({ resetsPassword: stepCtx.observed.quorum?.spec.auth?.resetRootPasswordOnRestore });
   await patchQuorumStatus(stepCtx, {
     operation: {
       id: randomUUID(),
@@ -26,7 +27,7 @@ export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRest
       step: 'filling',
       since: new Date(stepCtx.observed.now).toISOString(),
       incarnation: stepCtx.ctx.generateToken(),
-      recovery: { source: step.uri, clusterID: '', revision: '0', bump: String(step.bump) },
+      recovery: { source: step.uri, clusterID: '', revision: '0', bump: String(step.bump), ...reset },
     },
   });
   return DONE;

@@ -9,10 +9,18 @@ import type { ObservedAuth } from '../cluster/observed.ts';
 import { isAdopted } from '../cluster/old-members.ts';
 import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { type ClusterState, isBootstrapped, isHealthyVoter, type Listed, type Recorded } from '../cluster/state.ts';
+import {
+  type ClusterState,
+  isBootstrapped,
+  isHealthyVoter,
+  isUnbootstrapped,
+  type Listed,
+  type Recorded,
+} from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
+import { formFromSnapshot } from '../restore/rules.ts';
 
 /** Whether members serve plaintext, in which case the controller sends no password. */
 const isWithoutTls = (s: ClusterState): boolean =>
@@ -40,6 +48,7 @@ const describeLockout = (
 ): { readonly reason: Reason; readonly message: string } => {
   const { enabled, rootCredentialsSecretName: secret } = s.quorum?.spec.auth ?? {};
   const from = restoredFrom(s.quorum?.status ?? {});
+  const reset = isBootstrapped(s) ? '' : '. If it is lost, set spec.auth.resetRootPasswordOnRestore';
   if (isWithoutTls(s)) {
     return {
       reason: 'AuthRequiredNotConfigured',
@@ -59,7 +68,7 @@ const describeLockout = (
         message: `etcd rejects the root password from Secret ${secret} and all others that the operator has stored${
           from === undefined
             ? ''
-            : `; the data comes from ${from}: put the root password from that time into the Secret, and change it again once the cluster is serving`
+            : `; the data comes from ${from}: put the root password from that time into the Secret, and change it again once the cluster is serving${reset}`
         }`,
       }
     : { reason: auth.password.reason, message: `${auth.password.why}, and etcd requires the root password` };
@@ -100,6 +109,9 @@ export const checkPassword: Rule<Recorded> = {
     const { auth } = s.observed;
     if (auth === undefined) return undefined;
     if (auth.accepted !== 'none') return holdNewCluster(s, auth);
+    // The user may respond by restoring other data, or by allowing the restore to reset the password.
+    const restart = isUnbootstrapped(s) ? formFromSnapshot.evaluate(s) : undefined;
+    if (restart?.do === 'AbandonRestore') return restart;
     return (isBootstrapped(s) ? pause.evaluate(s) : undefined) ?? { do: 'AskHuman', ...describeLockout(s, auth) };
   },
 };
