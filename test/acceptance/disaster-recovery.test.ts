@@ -241,7 +241,7 @@ test(
     await waitUntilArchived(ns);
     const value = randomBytes(750_000).toString('base64');
     await demo.asRoot('first', async (client) => {
-      for (let n = 0; n < 1_000; n += 1) await client.put(`large/${n}`, value, { timeoutMs: 30_000 });
+      for (let n = 0; n < 1_000; n += 1) await client.put(`large/${n}`, value, { deadlineMs: 30_000 });
     });
     const { length: windows } = (await waitUntilArchived(ns)).windows;
 
