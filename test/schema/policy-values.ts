@@ -100,9 +100,9 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
   [
     'backup',
     [
-      { schedule: '0 * * * *', destination: store({ credentialsSecretRef: { name: 'etcd-s3' } }) },
+      { schedule: '0 * * * *', ifExists: 'Restore', destination: store({ credentialsSecretRef: { name: 'etcd-s3' } }) },
       { schedule: '0 * * * *', destination: store({ endpoint: 'https://other.example', serviceAccountName: 'admin' }) },
-      { schedule: '0 * * * *', destination: store({}) },
+      { schedule: '0 * * * *', ifExists: 'Ignore', destination: store({}) },
     ],
   ],
 ];

@@ -143,13 +143,14 @@ describe('EtcdRestore', () => {
     const stores = { s3: { ...s3, key: 'demo_archive' }, pvc: { ...pvc, subPath: 'demo_archive' } };
     const archive = { latest: true };
     assertAccepted(await from({ archive }));
+    assertAccepted(await from({ archive: { closed: true } }));
     assertAccepted(await from({ archive: { time: '2026-12-24T09:14:00Z' }, s3: stores.s3 }));
     assertAccepted(await from({ archive: { revision: '42', clusterID: 'c1' }, pvc: stores.pvc, skipHashCheck: false }));
     assertRejected(await from({ archive, ...stores }), /exactly one of snapshotRef, s3 and pvc/);
     assertRejected(await from({ archive, ...spec.source }), /snapshotRef applies only to snapshots/);
     assertRejected(await from({ archive, skipHashCheck: true }), /skipHashCheck applies only to snapshots/);
-    for (const target of [{}, { latest: false }, { latest: true, revision: '42' }])
-      assertRejected(await from({ archive: target }), /exactly one of time, revision and latest/);
+    for (const target of [{}, { latest: false }, { latest: true, revision: '42' }, { latest: true, closed: true }])
+      assertRejected(await from({ archive: target }), /exactly one of time, revision, latest: true and closed: true/);
   });
 
   it('accepts the point-in-time example, whose time is immutable', async () => {
@@ -227,14 +228,16 @@ describe('an EtcdCluster with a restore or a backup', () => {
 
   it('cannot add or change a restore after bootstrap, because the operator would ignore it', async () => {
     const begun = { ...version, bootstrap: { restore: { source } } };
-    assertRejected(
-      await change('EtcdCluster', version, begun),
-      /spec.bootstrap.restore cannot be added, changed or removed/,
-    );
+    assertRejected(await change('EtcdCluster', version, begun), /spec.bootstrap.restore cannot be added or changed/);
     assertRejected(
       await change('EtcdCluster', begun, { bootstrap: { restore: { source: { s3: { ...s3, key: 'x' } } } } }),
-      /spec.bootstrap.restore cannot be added, changed or removed/,
+      /spec.bootstrap.restore cannot be added or changed/,
     );
+  });
+
+  it('can remove a restore after bootstrap', async () => {
+    const begun = { ...version, bootstrap: { restore: { source } } };
+    assert.equal((await change('EtcdCluster', begun, { bootstrap: undefined })).code, 200);
   });
 
   it('requires a persistent volume for a restore', async () => {

@@ -435,6 +435,13 @@ metadata:
       name: demo
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
+  backup:
+    destination:
+      s3:
+        bucket: etcd
+        credentialsSecretRef:
+          name: s3
+        endpoint: https://s3.example.org
   medium: ""
   replicas: 3
   restore:
