@@ -134,7 +134,10 @@ export const condition = (
     options,
   );
 
-/** All objects that belong to the EtcdCluster with this name, except retained volumes, which have a different label. */
+/**
+ * All objects that belong to the EtcdCluster with this name, except retained volumes, which have a different label, and
+ * the root password that they own.
+ */
 export const leftovers = async (ns: TestNamespace, name: string): Promise<string[]> => {
   const labelled = await Promise.all(
     [
@@ -151,7 +154,10 @@ export const leftovers = async (ns: TestNamespace, name: string): Promise<string
   );
   const own = await Promise.all([ns.get(allKinds.etcdclusters, name), ns.get(quorums, name), membersOf(ns, name)]);
   return [
-    ...labelled.flat().map(([{ kind }, { metadata }]) => `${kind} ${metadata.name}`),
+    ...labelled
+      .flat()
+      .filter(([, { metadata }]) => !metadata.ownerReferences?.some(({ kind }) => kind === 'PersistentVolumeClaim'))
+      .map(([{ kind }, { metadata }]) => `${kind} ${metadata.name}`),
     ...own.flat().flatMap((object) => (object === undefined ? [] : [`${object.kind} ${object.metadata.name}`])),
   ];
 };

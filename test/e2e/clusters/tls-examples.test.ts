@@ -133,6 +133,11 @@ describe('examples/ with TLS', () => {
       // Everything must be deleted, including the private keys, which cert-manager itself would leave behind.
       await ns.kubectl(['delete', 'etcdcluster', 'secured', '--wait=false']);
       await waitForCleanup(ns, 'secured');
+
+      const password = 'secret/secured-root-in-use';
+      await ns.kubectl(['get', password]);
+      await ns.kubectl(['delete', 'pvc', '--all']);
+      await ns.kubectl(['wait', '--for=delete', password, '--timeout=60s']);
     }),
   );
 
