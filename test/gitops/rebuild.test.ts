@@ -1,21 +1,28 @@
 /**
- * The Kubernetes cluster is destroyed under writes and built again, twice. Only the Git repository and the bucket
- * survive. Argo CD syncs the unchanged repository, and a real kube-apiserver gets its objects back.
+ * The Kubernetes cluster is destroyed under writes and built again, twice. Only the Git repository, the bucket and its
+ * encryption key survive. Argo CD syncs the unchanged repository, and a real kube-apiserver gets its objects back.
+ *
+ * The first sync finds the original still running, and the last one finds the store down and the wrong key. There is only
+ * one Kubernetes cluster, so that original is an etcd and an archiver on the host.
  */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { Reason } from '../../api/reasons.ts';
 import { apiServerObjects, connectToGuest } from '../acceptance/applications/workloads.ts';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 import { hostAddress } from '../cluster/layout.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { type S3Server, s3Server } from '../contract/s3-process.ts';
+import { openArchiveLab } from '../contract/archive-lab.ts';
+import type { S3Server } from '../contract/s3-process.ts';
 import { readExample } from '../e2e/application-examples.ts';
-import { condition, getCluster } from '../e2e/etcd-cluster.ts';
+import { condition, getCluster, getQuorum, readyEndpointPods, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { reconnect, useNamespace, withDiagnostics } from '../e2e/namespace.ts';
 import { openRepository } from './repository.ts';
@@ -23,10 +30,20 @@ import { openRepository } from './repository.ts';
 const LONG = { deadlineMs: 600_000, everyMs: 1_000 };
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 
-const buildPlatform = async () => {
+const secret = (name: string, stringData: Record<string, string>) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name, namespace: 'etcd' },
+  stringData,
+});
+
+/** The encryption key is not in Git, but comes with the platform, as it would from a secret manager. */
+const buildPlatform = async (key: string) => {
   await installOperator(await connect({ addons: ['cert-manager', 'argocd'] }));
   const connection = await reconnect();
-  return { etcd: useNamespace(connection, 'etcd'), app: useNamespace(connection, 'control-plane') };
+  const etcd = useNamespace(connection, 'etcd');
+  await etcd.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'etcd' } }, secret('backup-key', { key }));
+  return { etcd, app: useNamespace(connection, 'control-plane') };
 };
 
 /** The examples for a shared cluster and for kube-apiserver, with an encrypted continuous backup. */
@@ -40,23 +57,31 @@ const manifests = async ({ url, credentials }: S3Server): Promise<string> => {
     continuous: {},
     destination,
   };
-  const secrets = Object.entries({
-    s3: { AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
-    'backup-key': { key: randomBytes(32).toString('base64') },
-  }).map(([name, stringData]) => ({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name, namespace: 'etcd' },
-    stringData,
-  }));
-  const objects = [...cluster.objects, ...secrets, ...user.objects, ...(await apiServerObjects())];
+  const store = secret('s3', {
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+  });
+  const objects = [...cluster.objects, store, ...user.objects, ...(await apiServerObjects())];
   return objects.map((object) => stringify(object, { aliasDuplicateObjects: false })).join('---\n');
 };
 
 test('a rebuilt Kubernetes cluster gets its data back from the unchanged repository', async (t) => {
-  let { etcd, app } = await buildPlatform();
-  await using s3 = await s3Server({ host: hostAddress });
-  await s3.bucket('backups');
+  // The store listens on an address of the cluster's network.
+  await connect();
+  await using lab = await openArchiveLab({ version: VERSION, host: hostAddress });
+  const { s3 } = lab;
+  const key = await readFile(lab.bench.path('keys/key'), 'utf8');
+  const original = await lab.startArchiver({ location: { ...lab.location, key: 'etcd/shared_archive' } });
+  const expected = new Set<string>();
+  const writeToOriginal = async (name: string): Promise<void> => {
+    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } };
+    await original.reaches(
+      await lab.first.client.put(`/control-plane/registry/configmaps/default/${name}`, JSON.stringify(object)),
+    );
+    expected.add(name);
+  };
+  await writeToOriginal('before-the-sync');
+  let { etcd, app } = await buildPlatform(key);
   const repository = await openRepository(app, 'rebuild');
   t.after(async () => {
     await repository.remove();
@@ -77,9 +102,28 @@ test('a rebuilt Kubernetes cluster gets its data back from the unchanged reposit
     );
     return request;
   };
-  const expected = new Set<string>();
+  const blockedBy = async (reason: Reason, cause: RegExp): Promise<void> => {
+    const { message = '' } = await condition(
+      () => getCluster(etcd, 'shared'),
+      'Degraded',
+      { status: 'True', reason },
+      LONG,
+    );
+    await eventually('Argo CD shows the cause', async () => {
+      const shown = await repository.observed();
+      assert.equal(shown.health, 'Degraded');
+      assert.match(shown.message, cause);
+    });
+    t.diagnostic(`${reason}: ${message}`);
+    assert.equal((await getQuorum(etcd, 'shared')).status?.clusterID, undefined);
+    assert.deepEqual(await readyEndpointPods(etcd, 'shared'), []);
+  };
   const rounds = async (): Promise<void> => {
+    await blockedBy('ArchiveOpen', /may still be running/);
+    await writeToOriginal('after-the-sync');
+    await original.stop();
     let request = await waitForApplication();
+    for (const name of expected) await request('GET', `${CONFIG_MAPS}/${name}`);
     for (const round of [1, 2]) {
       await condition(() => getCluster(etcd, 'shared'), 'BackupHealthy', { status: 'True' }, LONG);
       const acknowledged: { name: string; at: number; revision: bigint }[] = [];
@@ -99,10 +143,17 @@ test('a rebuilt Kubernetes cluster gets its data back from the unchanged reposit
 
       // The server's address went with the cluster's network.
       await s3.kill();
-      ({ etcd, app } = await buildPlatform());
-      await s3.start();
+      const hasObstacles = round === 2;
+      ({ etcd, app } = await buildPlatform(hasObstacles ? randomBytes(32).toString('base64') : key));
+      if (!hasObstacles) await s3.start();
       const started = performance.now();
       await repository.register(app);
+      if (hasObstacles) {
+        await blockedBy('StoreUnreachable', new RegExp(hostAddress));
+        await s3.start();
+        await blockedBy('SnapshotKeyMissing', /key/);
+        await etcd.apply(secret('backup-key', { key }));
+      }
       request = await waitForApplication();
       const seconds = Math.round((performance.now() - started) / 1_000);
 
