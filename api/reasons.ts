@@ -186,7 +186,7 @@ export const REASONS = {
     'The cluster does not allow this namespace the prefix or access named in the message. Correct spec.permissions of the EtcdUser.',
   TooManyUsers: 'The namespace has reached its limit of EtcdUsers for this cluster. Delete one that is not needed.',
   NameTaken:
-    'etcd has a user of this name that the operator did not create. Rename the EtcdUser, or delete that etcd user.',
+    'The operator needs the name of something that it did not create, and leaves that unchanged. For a cluster, status.takenNames lists the objects: delete them if nothing uses them, revert the edit that needs them, or give a new EtcdCluster another name. For an EtcdUser, rename it or delete the etcd user.',
   LoginUnsupported:
     'A certificate login needs mutual TLS, and a namespace and name of at most 63 characters together. Recreate the EtcdUser with a password login or a shorter name.',
   UsersNotIsolated:

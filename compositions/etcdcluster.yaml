@@ -67,7 +67,8 @@ spec:
         kind: Backup
         renderVersion: 1
 
-    # Derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum.
+    # Derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum, and withholds objects whose names
+    # are taken by unrelated ones.
     - step: status
       functionRef:
         name: function-etcd

@@ -79,6 +79,8 @@ test('one kustomization installs everything that an EtcdCluster needs', () => {
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-no-way-back'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-runtime-secrets'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-runtime-secrets'],
+    ['ValidatingAdmissionPolicy', 'etcd-operator-unrelated-secrets'],
+    ['ValidatingAdmissionPolicyBinding', 'etcd-operator-unrelated-secrets'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-runtime-certificates'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-runtime-certificates'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-runtime-claims'],

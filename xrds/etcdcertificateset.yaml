@@ -115,4 +115,8 @@ spec:
             status:
               type: object
               description: State of the certificates. Crossplane adds the conditions.
-              properties: {}
+              properties:
+                takenNames:
+                  type: array
+                  items: {type: string}
+                  description: Unrelated Certificates that have a name in spec.certificates, as Kind/name.

@@ -2906,6 +2906,12 @@ spec:
                     Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can
                     lower spec.storage.size to this value to revert the expansion.
                 authEnabled: {type: boolean, description: Whether etcd authentication is enabled.}
+                takenNames:
+                  type: array
+                  items: {type: string}
+                  description: >-
+                    Unrelated objects that have a name that this cluster needs, as Kind/name. The operator leaves them
+                    unchanged and continues once they are gone.
                 lastRecovery:
                   type: string
                   description: >-

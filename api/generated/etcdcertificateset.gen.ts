@@ -244,6 +244,10 @@ export interface EtcdCertificateSetCondition {
  */
 export interface EtcdCertificateSetStatus {
   /**
+   * Unrelated Certificates that have a name in spec.certificates, as Kind/name.
+   */
+  takenNames?: string[];
+  /**
    * Conditions of the resource.
    */
   conditions?: EtcdCertificateSetCondition[];

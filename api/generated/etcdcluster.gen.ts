@@ -2009,6 +2009,10 @@ export interface EtcdClusterStatus {
    */
   authEnabled?: boolean;
   /**
+   * Unrelated objects that have a name that this cluster needs, as Kind/name. The operator leaves them unchanged and continues once they are gone.
+   */
+  takenNames?: string[];
+  /**
    * Source of the last recovery from quorum loss, and what was lost. The EtcdQuorum lists all recoveries in status.recovered.
    */
   lastRecovery?: string;

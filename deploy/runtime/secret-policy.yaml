@@ -73,3 +73,35 @@ metadata:
 spec:
   policyName: etcd-operator-runtime-secrets
   validationActions: [Deny]
+---
+# cert-manager overwrites whichever Secret a Certificate names. It adds the labels of the operator's Certificates in the
+# same request, so this policy stops it unless the Secret was already issued for a Certificate of that name.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-unrelated-secrets
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+        - {key: etcd-operator.cozystack.io/certificate, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [secrets]
+  validations:
+    - expression: >-
+        oldObject.metadata.?labels[?'etcd-operator.cozystack.io/certificate'].hasValue() ||
+        oldObject.metadata.?annotations[?'cert-manager.io/certificate-name'].orValue('') ==
+        object.metadata.?annotations[?'cert-manager.io/certificate-name'].orValue('')
+      message: this Secret was not issued for the EtcdCluster that needs its name; delete it if nothing uses it
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-unrelated-secrets
+spec:
+  policyName: etcd-operator-unrelated-secrets
+  validationActions: [Deny]

@@ -1,6 +1,10 @@
-/** The `Status` step derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum alone. */
+/**
+ * The `Status` step derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum. It also withholds
+ * the objects of earlier steps whose names are taken.
+ */
 
 import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.ts';
+import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
@@ -16,6 +20,7 @@ import {
   parseCluster,
 } from '../composing/cluster.ts';
 import {
+  CERTIFICATES_KEY,
   hasFinishedBootstrap,
   hasObservedGeneration,
   isNonEmptyString,
@@ -27,8 +32,9 @@ import { findCondition, isConditionTrue } from '../composing/conditions.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
-import { isDeleting } from '../composing/slots.ts';
+import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
+import { checkNames, takenNamesRefusal, withNameCheck } from '../composing/taken-names.ts';
 
 /** Excludes conditions, which Crossplane writes from a separate list in the response. */
 type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
@@ -37,6 +43,27 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
   if (isBlockedByPolicy(request)) return respondBlocked(request, getPolicyResult(request).refusal);
   const { etcdCluster: cluster, refusal } = acceptSpec(request, parseCluster(request));
+  const names = checkNames(request, request.desired?.resources);
+  const set = request.observed?.resources?.[CERTIFICATES_KEY]?.resource as EtcdCertificateSet | undefined;
+  const takenNames = [...names.taken.values(), ...(set?.status?.takenNames ?? [])].toSorted();
+  const conflict = takenNamesRefusal(takenNames);
+  const details = conflict === undefined ? {} : { takenNames };
+  // A new cluster gets nothing, so that it can be renamed for free. One that may have data must stay repairable.
+  const isNew =
+    observedQuorum(request) === undefined && !hasMembers(request, cluster) && cluster.status.clusterID === undefined;
+  const response =
+    isNew && conflict !== undefined
+      ? respondBlocked(request, conflict, details)
+      : respondWithStatus(request, cluster, refusal ?? conflict, details);
+  return withNameCheck(request, response, names, isNew);
+});
+
+const respondWithStatus = (
+  request: RunFunctionRequest,
+  cluster: Cluster,
+  refusal: Refusal | undefined,
+  details: ProjectedStatus,
+): RunFunctionResponse => {
   const quorum = observedQuorum(request);
   const { observedGeneration, ...projected } = projectedStatus(request, cluster);
   const reported = [
@@ -50,6 +77,7 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
   const isCurrent = areConditionsCurrent(request, reported, ready);
   const status = {
     ...projected,
+    ...details,
     ...omitUndefined({ observedGeneration: isCurrent ? observedGeneration : cluster.status.observedGeneration }),
   };
   return respond(request, {
@@ -61,7 +89,7 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
     // drop that event, hence the short TTL.
     ttlSeconds: isCurrent && isStatusCurrent(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
   });
-});
+};
 
 /**
  * The desired EtcdCluster. Crossplane merges in the conditions from its cache, which often lacks its own last write, so
@@ -83,8 +111,12 @@ const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: Proje
   };
 };
 
-/** The status of a new cluster that a policy has rejected. No other step has composed anything for it. */
-export const respondBlocked = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
+/** The status of a new cluster that is rejected, and for which nothing is composed. */
+export const respondBlocked = (
+  request: RunFunctionRequest,
+  refusal: Refusal | undefined,
+  details: ProjectedStatus = {},
+): RunFunctionResponse => {
   const cluster = clusterAsWritten(request);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
   const falseCondition = (type: Condition['type']): Condition => ({ type, status: 'False', reason, message });
@@ -92,6 +124,7 @@ export const respondBlocked = (request: RunFunctionRequest, refusal: Refusal | u
     composite: {
       resource: desiredCluster(request, {
         ...projectedStatus(request, cluster),
+        ...details,
         ...omitUndefined({ observedGeneration: cluster.generation }),
       }),
       ready: 'False',

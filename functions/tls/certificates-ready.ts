@@ -32,6 +32,8 @@ export const certificatesValid = (
   if (usesCertManager && isCertManagerInstalled(request) === false)
     return { ...notInstalled, type: CERTIFICATES_VALID };
   const found = findCondition(observedQuorum(request), CERTIFICATES_VALID);
+  // In this case cert-manager only reports that it is still issuing.
+  if (found?.reason === ('SecretTaken' satisfies Reason)) return found;
   const issued = usesCertManager ? issuanceCondition(request) : undefined;
   if (issued?.status === 'False') return { ...issued, type: CERTIFICATES_VALID };
   // The set's condition can be Unknown, for example during a function upgrade, while the certificates stay valid.

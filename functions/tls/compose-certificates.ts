@@ -11,6 +11,7 @@ import type { Compose, Condition, Resource, RunFunctionRequest } from '../compos
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
+import { checkNames, takenNamesRefusal, withNameCheck } from '../composing/taken-names.ts';
 import { CERT_MANAGER_REQUIRED, CERTIFICATE, certManagerRequirement, isCertManagerInstalled } from './cert-manager.ts';
 import { validateCertificate } from './certificate-limits.ts';
 import { CERTIFICATES_READY, notInstalled } from './certificates-ready.ts';
@@ -22,22 +23,35 @@ export const composeCertificates: Compose = handleRenderErrors((request) => {
   const installed = isCertManagerInstalled(request);
   const required = desired.filter(isRequired);
   const ready = required.every(({ name }) => isReady(request, name));
-  return respond(request, {
-    resources: Object.fromEntries(
-      desired
-        // Return existing Certificates until Crossplane has fetched the CRD, because it deletes omitted objects.
-        .filter(({ name }) => installed ?? observedCertificate(request, name) !== undefined)
-        .map((certificate) => [certificate.name, renderCertificate(request, set, certificate)]),
-    ),
-    composite: { ready: ready && installed === true ? 'True' : 'False' },
+  const resources = Object.fromEntries(
+    desired
+      // Return existing Certificates until Crossplane has fetched the CRD, because it deletes omitted objects.
+      .filter(({ name }) => installed ?? observedCertificate(request, name) !== undefined)
+      .map((certificate) => [certificate.name, renderCertificate(request, set, certificate)]),
+  );
+  const names = checkNames(request, resources);
+  const takenNames = [...names.taken.values()];
+  const conflict = takenNamesRefusal(takenNames);
+  const condition: Condition =
+    conflict === undefined
+      ? readyCondition(request, required)
+      : { type: CERTIFICATES_READY, status: 'False', ...conflict };
+  const response = respond(request, {
+    resources,
+    composite: {
+      ready: ready && installed === true ? 'True' : 'False',
+      ...(conflict && { resource: { status: { takenNames } } }),
+    },
     requirements: { resources: { [CERT_MANAGER_REQUIRED]: certManagerRequirement } },
-    conditions: [installed === false ? notInstalled : readyCondition(request, required)],
+    conditions: [installed === false ? notInstalled : condition],
     ttlSeconds: secondsToNextCall(
       request,
       ready && installed === true,
       desired.map(({ name }) => observedCertificate(request, name)),
     ),
   });
+  // Without the other Certificates, no member starts with the unrelated one.
+  return withNameCheck(request, response, names, true);
 });
 
 const parseCertificates = (

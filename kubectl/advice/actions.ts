@@ -31,6 +31,8 @@ export type Subject = {
   /** Whether most members, or all that have a problem, have lost their data. Bringing nodes back does not help then. */
   readonly mostLostData?: boolean | undefined;
   readonly isOnlyMember?: boolean | undefined;
+  /** The EtcdCluster's `status.takenNames`. */
+  readonly takenNames?: readonly string[] | undefined;
   readonly member?: string | undefined;
   readonly pod?: string | undefined;
   readonly node?: string | undefined;
@@ -60,6 +62,18 @@ export const editField =
   ({ cluster }, kubectl) => [
     { purpose: `${verb} ${what} in the EtcdCluster`, command: kubectl(`edit etcdcluster ${cluster}`) },
   ];
+
+export const freeNames: ActionBuilder = (subject, kubectl) => {
+  const objects = subject.takenNames?.join(' ');
+  if (objects === undefined) return editField('the field that needs the name', 'remove')(subject, kubectl);
+  return [
+    { purpose: 'check what has the name, and who uses it', command: kubectl(`describe ${objects}`) },
+    {
+      purpose: 'only if nothing uses it, free the name; the cluster then continues',
+      command: kubectl(`delete ${objects}`),
+    },
+  ];
+};
 
 /** Also offers a rollback, since the running version is the quickest fix. */
 export const fixImage: ActionBuilder = ({ cluster, formerVersion }, kubectl) => {

@@ -234,6 +234,7 @@ const collectRemedies = (
     isOnlyMember: members.length === 1,
     volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
     smallestVolumeSize: ifKnown(observed.etcdCluster)?.status?.smallestVolumeSize,
+    takenNames: ifKnown(observed.etcdCluster)?.status?.takenNames,
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
     startsFromBackups: startsFromBackups(observed),
     hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),

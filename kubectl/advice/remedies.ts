@@ -19,6 +19,7 @@ import {
   editField,
   findPodPatch,
   fixImage,
+  freeNames,
   handleLostNode,
   listNodes,
   listSnapshots,
@@ -123,7 +124,6 @@ const GROUPS = [
       'NamespaceNotAllowed',
       'PrefixNotAllowed',
       'TooManyUsers',
-      'NameTaken',
       'LoginUnsupported',
       'SecretNotLabelled',
       'UsersNotIsolated',
@@ -329,6 +329,7 @@ const GROUPS = [
   { reasons: ['RepairDelayed'], suggest: describePod, page: DATA },
   { reasons: ['ForeignMembers'], suggest: inspectForeignObjects, page: UNEXPECTED_MEMBERS },
   { reasons: ['TakeoverBlocked', 'TakeoverConsent'], suggest: editField('takeover'), page: 'docs/guides/migration.md' },
+  { reasons: ['NameTaken'], suggest: freeNames, page: 'docs/runbooks/change-stuck.md' },
   {
     reasons: ['BudgetTaken'],
     suggest: ({ cluster }, kubectl) => [

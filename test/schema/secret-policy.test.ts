@@ -172,3 +172,22 @@ test('other users may write any Secret', async () => {
   assert.equal((await server.request('POST', SECRETS, otherSecret())).code, 201);
   assert.equal((await create(otherSecret(), 'system:serviceaccount:default:default')).code, 201);
 });
+
+test('cert-manager may overwrite only a Secret that was issued for the same Certificate', async () => {
+  const labels = { 'etcd-operator.cozystack.io/certificate': 'server' };
+  const issuedFor = (name: string) => ({ annotations: { 'cert-manager.io/certificate-name': name } });
+  const issuance = { metadata: { labels, ...issuedFor('db-server') }, data: { text: 'Yg==' } };
+  for (const [metadata, expected] of [
+    [{}, 422],
+    [issuedFor('other'), 422],
+    [issuedFor('db-server'), 200],
+    [{ labels }, 200],
+  ] as const) {
+    const secret = otherSecret();
+    const { name } = secret.metadata;
+    assert.equal((await server.request('POST', SECRETS, { ...secret, metadata: { name, ...metadata } })).code, 201);
+    const { code, body } = await patch(name, issuance, 'system:serviceaccount:cert-manager:cert-manager');
+    assert.equal(code, expected, body.message);
+    if (code === 422) assert.match(body.message, /was not issued for the EtcdCluster/);
+  }
+});

@@ -20,7 +20,7 @@ import type { ClusterName, QuorumConfig } from '../context.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
 import type { ReadSecret } from './observed-certificates.ts';
 
-type StoredPasswords = RootPasswords & { readonly unread?: string };
+type StoredPasswords = RootPasswords & { readonly unread?: string; readonly isTaken?: true };
 
 /** One set of credentials for etcd. */
 type Login = { readonly by: 'password' | 'earlier' | 'certificate'; readonly password?: string };
@@ -116,7 +116,8 @@ const readStoredPasswords = (view: SecretView | undefined): StoredPasswords => {
   if (view.is === 'unread') return { unread: view.why };
   if (view.secret.type !== IN_USE_TYPE)
     return {
-      unread: `Secret ${view.secret.metadata.name} has type ${view.secret.type}, so the operator did not create it`,
+      unread: `Secret ${view.secret.metadata.name} was not created by the operator, which needs that name for its copy of the root password: delete it if nothing uses it`,
+      isTaken: true,
     };
   const [password, next] = [text(view, 'password'), text(view, 'next')];
   return {

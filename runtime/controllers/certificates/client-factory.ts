@@ -200,6 +200,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       return {
         password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why },
         kept: access === undefined ? unknown(why) : observeStoredPassword(access.password.value, access.kept),
+        isCopyTaken: access?.kept.isTaken,
         accepted: access?.logins[turn]?.by ?? 'none',
       };
     },

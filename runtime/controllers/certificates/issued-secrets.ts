@@ -44,6 +44,13 @@ const isIssued = ({ metadata: { labels, annotations } }: Stored<Secret>, cluster
   labels[LABELS.certificate] !== undefined &&
   annotations?.[CERTIFICATE_NAME] !== undefined;
 
+/**
+ * Whether cert-manager must not overwrite a Secret in {@link issuedSecretNames}, which secret-policy.yaml enforces. The
+ * Secrets of cozystack/etcd-operator have no labels, but its Certificates have our names.
+ */
+export const isUnrelated = ({ metadata: { name, labels, annotations } }: Stored<Secret>): boolean =>
+  labels?.[LABELS.certificate] === undefined && `${annotations?.[CERTIFICATE_NAME]}-tls` !== name;
+
 const ownerUID = ({ metadata }: Stored<Secret>, resource: Resource): string | undefined =>
   metadata.ownerReferences?.find(
     ({ apiVersion, kind }) => apiVersion === apiVersionOf(resource) && kind === resource.kind,

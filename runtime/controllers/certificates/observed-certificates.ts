@@ -1,11 +1,14 @@
 /** Reads a cluster's issued and in-use certificates from its Secrets. */
+
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import type { ObservedCertificate, ObservedSecret } from '../../core/cluster/trust.ts';
+import type { Stored } from '../../ports/kube.ts';
 import type { SecretView } from '../../ports/secrets.ts';
+import { issuedSecretNames, isUnrelated } from './issued-secrets.ts';
 
 /** Parses a TLS Secret, whose certificate must be signed by a CA in the `ca.crt` of the second argument. */
 export type ReadSecret = (secret: Secret, caSecret: Secret) => ObservedSecret;
@@ -31,6 +34,11 @@ export const observedCertificates = (
   views: ReadonlyMap<string, SecretView>,
   read: ReadSecret,
 ): readonly ObservedCertificate[] => {
+  const issued = issuedSecretNames(cluster, tls);
+  const readSource = (secret: Stored<Secret>, caSecret: Secret): ObservedSecret =>
+    issued.includes(secret.metadata.name) && isUnrelated(secret)
+      ? { ...read(secret, caSecret), isUnrelated: true }
+      : read(secret, caSecret);
   const observed = (
     role: ObservedCertificate['role'],
     secretName: string,
@@ -41,7 +49,9 @@ export const observedCertificates = (
     const secret: ObservedCertificate['secret'] =
       view === undefined || unread !== undefined
         ? unknown(unread?.why ?? 'the API server has not responded yet')
-        : known(view.is === 'there' ? read(view.secret, from?.is === 'there' ? from.secret : view.secret) : undefined);
+        : known(
+            view.is === 'there' ? readSource(view.secret, from?.is === 'there' ? from.secret : view.secret) : undefined,
+          );
     const inUse = observedInUse(views.get(inUseSecretName(cluster, PURPOSES[role])), read);
     // The CAs may be in another Secret. Record both resource versions so that a later change to either is detected.
     const version = [view, from].map((one) => (one?.is === 'there' ? one.secret.metadata.resourceVersion : '')).join();

@@ -1,7 +1,9 @@
 /** Reads a cluster's EtcdQuorum, EtcdMembers, EtcdRestores and PodDisruptionBudget from the caches. */
+
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
+import { belongsToCluster } from '../../../api/ownership.ts';
 import type {
   Observed,
   ObservedBudget,
@@ -98,7 +100,8 @@ export const observedBudget = (
   const pdb = ctx.caches.budgets.get(cluster.namespace, cluster.name);
   if (pdb === undefined) return { budget: undefined };
   const { metadata, spec } = pdb;
-  if (metadata.labels?.[LABELS.cluster] !== cluster.name) return { budget: undefined, budgetTaken: true };
+  if (metadata.labels?.[LABELS.cluster] !== cluster.name || !belongsToCluster(metadata, cluster.name))
+    return { budget: undefined, budgetTaken: true };
   const budget: ObservedBudget = {
     uid: metadata.uid,
     deleting: isDeleting(ctx, pdb),

@@ -221,9 +221,13 @@ export const startJob = async (
     return { requeueAfterMs: 0 };
   } catch (error) {
     if (isRejection(error)) return { requeueAfterMs: blockedRecheckMs(ctx, snapshot), rejection: error.message };
-    // The existing Job belongs to a deleted EtcdSnapshot and is about to be garbage collected.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
-    return { requeueAfterMs: 1_000 };
+    const existing = await ctx.kube.get({ resource: resources.jobs, namespace, name }, { signal });
+    // The Job of a deleted EtcdSnapshot is about to be garbage collected.
+    if (existing === undefined || existing.metadata.ownerReferences?.some(({ kind }) => kind === 'EtcdSnapshot'))
+      return { requeueAfterMs: 1_000 };
+    const rejection = `Job ${name} already exists but does not belong to this snapshot: delete it if nothing uses it`;
+    return { requeueAfterMs: blockedRecheckMs(ctx, snapshot), rejection };
   }
 };
 

@@ -185,6 +185,18 @@ export const certificateToUse = (s: ClusterState, certificates = s.observed.cert
   return undefined;
 };
 
+/** Reports an unrelated Secret that has the name of the in-use copy. */
+export const takenCopy = ({
+  inUse,
+  secretName,
+}: ObservedCertificate): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined =>
+  inUse.known && inUse.value?.ours === false
+    ? {
+        reason: 'SecretTaken',
+        message: `Secret ${inUse.value.name} was not created by the operator, which needs that name for its copy of Secret ${secretName}: delete it if nothing uses it`,
+      }
+    : undefined;
+
 /** Why no member can start: neither the certificate in use nor the one in the source Secret is usable. */
 export const findCertificateBlocker = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
   const { cluster, namespace, now, certificates = [] } = s.observed;
@@ -197,12 +209,8 @@ export const findCertificateBlocker = (s: ClusterState): Pick<StepOf<'AskHuman'>
         reason: 'SecretUnread',
         message: `cannot read the operator's copy of Secret ${secretName}: ${inUse.why}`,
       };
-    if (inUse.value?.ours === false) {
-      return {
-        reason: 'SecretTaken',
-        message: `Secret ${inUse.value.name} was not created by the operator, which needs that name for its copy of Secret ${secretName}: delete it if nothing uses it`,
-      };
-    }
+    const taken = takenCopy(certificate);
+    if (taken !== undefined) return taken;
     if (currentCertificate(s, certificate) !== undefined) continue;
     const problem = certificateProblem(certificate, cluster, namespace, now);
     if (problem !== undefined) return problem;

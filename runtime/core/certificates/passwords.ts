@@ -77,8 +77,11 @@ const describeLockout = (
 /** Why the password in the Secret cannot be set for root. */
 const passwordProblem = ({
   password,
+  kept,
+  isCopyTaken,
 }: ObservedAuth): { readonly reason: Reason; readonly message: string } | undefined => {
   if (!password.known) return { reason: password.reason, message: password.why };
+  if (isCopyTaken && !kept.known) return { reason: 'SecretTaken', message: kept.why };
   return password.tooLong === undefined ? undefined : { reason: 'SecretTooLarge', message: password.tooLong };
 };
 

@@ -340,6 +340,8 @@ export type ObservedAuth = {
    * Whether the controller's own Secret holds the password from the user's Secret: alone, among others, or not at all.
    */
   readonly kept: Fact<'alone' | 'among' | 'missing'>;
+  /** `kept` is unknown because an unrelated Secret has the name of the controller's own. */
+  readonly isCopyTaken?: true | undefined;
   /**
    * The credential that etcd accepted: the password in the user's Secret, a stored earlier one, the controller's
    * certificate, or none.

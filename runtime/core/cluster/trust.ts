@@ -62,6 +62,8 @@ export type ObservedLeaf = {
 
 /** What a TLS Secret contains, without the private key. */
 export type ObservedSecret = {
+  /** cert-manager has to issue a Secret of this name, but this one was created for something else. */
+  readonly isUnrelated?: true;
   readonly type: string;
   /** Which of `tls.crt`, `tls.key` and `ca.crt` are missing. */
   readonly missing: readonly string[];
@@ -200,6 +202,11 @@ export const certificateProblem = (
   });
   if (!secret.known) return problem('SecretUnread', secret.why);
   if (secret.value === undefined) return problem('SecretMissing', 'it does not exist in this namespace');
+  if (secret.value.isUnrelated)
+    return problem(
+      'SecretTaken',
+      'it was not issued for this cluster, so cert-manager may not overwrite it; delete it if nothing uses it',
+    );
   const { type, missing, unreadable, tooLarge, leaf, authorities: cas } = secret.value;
   if (!TYPES.includes(type)) return problem('SecretWrongType', `its type is ${type}, not ${TYPES.join(' or ')}`);
   if (missing.length > 0) return problem('SecretIncomplete', `it has no ${missing.join(', ')}`);

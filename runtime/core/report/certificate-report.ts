@@ -4,7 +4,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { clientServiceHost } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { currentCaRotation, describeCaRotation, findCertificateBlocker } from '../certificates/ca-change.ts';
+import { currentCaRotation, describeCaRotation, findCertificateBlocker, takenCopy } from '../certificates/ca-change.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import type { ClusterState } from '../cluster/state.ts';
@@ -43,7 +43,7 @@ export const certificatesCondition = (s: ClusterState): ConditionValue | undefin
   if (certificates === undefined) return undefined;
   const problem = firstCertificateProblem(requiredCertificates(s), cluster, namespace, now);
   if (problem !== undefined) return { status: 'False', reason: problem.reason, message: problem.message };
-  const blocker = findCertificateBlocker(s);
+  const blocker = findCertificateBlocker(s) ?? requiredCertificates(s).flatMap((one) => takenCopy(one) ?? [])[0];
   if (blocker !== undefined) return { status: 'False', ...blocker };
   const failure = handshakeFailure(s);
   if (failure !== undefined) return { status: 'False', ...failure };

@@ -1,0 +1,19 @@
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
+import { GROUP, LABELS } from './names.ts';
+
+const OWNER_KINDS: readonly string[] = ['EtcdCluster', 'EtcdCertificateSet'];
+
+/**
+ * Whether an object was created for the EtcdCluster of this name, by this operator or by cozystack/etcd-operator. UIDs
+ * are not compared, because a reapplied EtcdCluster continues with the objects of the deleted one.
+ */
+export const belongsToCluster = ({ ownerReferences = [], labels = {} }: ObjectMeta, cluster: string): boolean => {
+  const owner = ownerReferences.find(({ controller }) => controller === true);
+  if (owner !== undefined)
+    return owner.apiVersion.startsWith(`${GROUP}/`) && OWNER_KINDS.includes(owner.kind) && owner.name === cluster;
+  // An orphan. The cluster label alone is not enough, because charts put it on their own objects too. A policy can
+  // patch managed-by, but not Crossplane's label.
+  const isGenerated =
+    labels['app.kubernetes.io/managed-by'] === 'etcd-operator' || labels['crossplane.io/composite'] !== undefined;
+  return isGenerated && labels[LABELS.cluster] === cluster;
+};

@@ -1,0 +1,56 @@
+/** Unrelated objects have the names of those that the controller creates. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { inUseSecretName, LABELS } from '../../api/names.ts';
+import { proofJobName } from '../../runtime/core/snapshots/proof-job.ts';
+import { resources } from '../../runtime/ports/kube.ts';
+import { authOn, deleteSecret, setRootPassword } from './auth-scenarios.ts';
+import { NAMESPACE as BACKUP_NAMESPACE, createBackupHarness, MINUTE } from './backup-harness.ts';
+import { CLUSTER, createHarness, type Harness, NAMESPACE } from './harness.ts';
+import { fullTls, putCertificates } from './tls-secrets.ts';
+
+const untilReported = (harness: Harness, reason: string) =>
+  harness.until(({ quorum }) => quorum?.status?.conditions?.some((one) => one.reason === reason) === true, reason);
+
+test('a new cluster does not start without authentication because the copy of its password has no name', async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  const name = inUseSecretName(CLUSTER, 'root');
+  harness.store.put(resources.secrets, { metadata: { name, namespace: NAMESPACE }, type: 'Opaque' });
+  putCertificates(harness);
+  setRootPassword(harness, 'first');
+  harness.apply({ replicas: 1, tls: fullTls, ...authOn });
+  await untilReported(harness, 'SecretTaken');
+  assert.equal(harness.pods.length, 0);
+  deleteSecret(harness, name);
+  await harness.settled();
+  assert.equal(harness.quorum?.status?.authEnabled, true);
+});
+
+test("a chart's PodDisruptionBudget is left alone, even with the cluster's label", async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  const metadata = { name: CLUSTER, namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER } };
+  harness.store.put(resources.poddisruptionbudgets, { metadata, spec: { maxUnavailable: 1 } });
+  const before = structuredClone(harness.get(resources.poddisruptionbudgets, CLUSTER));
+  harness.apply({ replicas: 3 });
+  await untilReported(harness, 'BudgetTaken');
+  assert.deepEqual(harness.get(resources.poddisruptionbudgets, CLUSTER), before);
+});
+
+test('an unrelated Job is reported, and the restore test starts once it is gone', async () => {
+  const harness = createBackupHarness('2026-11-30T08:10:00Z');
+  const health = () =>
+    harness.schedule?.status?.conditions?.find(({ type }) => type === 'BackupHealthy')?.message ?? '';
+  harness.apply({});
+  await harness.advance(MINUTE);
+  const snapshot = harness.snapshots[0]?.metadata.name ?? '';
+  const metadata = { name: proofJobName(snapshot), namespace: BACKUP_NAMESPACE };
+  harness.store.put(resources.jobs, { metadata, status: { conditions: [{ type: 'Complete', status: 'True' }] } });
+  harness.annotate(snapshot, 'now');
+  await harness.advance(MINUTE);
+  assert.match(health(), new RegExp(`Job ${metadata.name} already exists`));
+  harness.store.delete({ resource: resources.jobs, ...metadata });
+  await harness.advance(MINUTE);
+  assert.match(health(), /passed a restore test/);
+});
