@@ -11,9 +11,9 @@ test('links to pages stay on the site, and links to other files lead to GitHub',
   for (const same of ['#renewal', 'https://etcd.io/a.md']) assert.equal(linkOnSite('tls.md', same), same);
 });
 
-test('the menu follows the README, and lists the pages of a directory after its index', () => {
+test('the menu follows docs/README.md, and lists the pages of a directory after its index', () => {
   const readme =
-    '# x\n## Documentation\n\n| Section | Pages |\n|---|---|\n| Help | [Home](docs/README.md) · [Runbooks](docs/runbooks/README.md) |\n';
+    '# x\n## Documentation\n\n| Section | Pages |\n|---|---|\n| Help | [Home](README.md) · [Runbooks](runbooks/README.md) |\n';
   const pages = new Map(
     Object.entries({
       'README.md': '# Home',

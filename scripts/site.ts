@@ -25,13 +25,13 @@ type Entry = { text: string; link: string };
 type Group = { text: string; items: Entry[] };
 
 /**
- * Builds the menu from the README's table under "Documentation", so that there is only one list to maintain. A page that the table
- * omits follows the index of its directory. Pages without such an index are reached by links.
+ * Builds the menu from the table under "Documentation" in docs/README.md, so that there is only one list to maintain. A page
+ * that the table omits follows the index of its directory. Pages without such an index are reached by links.
  * @param pages the text of each page by its path in docs/
  */
 export const menuOf = (readme: string, pages: ReadonlyMap<string, string>): Group[] => {
   const rows = [...(readme.split('\n## Documentation\n')[1] ?? '').matchAll(/^\| (.+?) \| (\[.*)$/gm)];
-  if (rows.length === 0) throw new Error('README.md has no table under "Documentation" to build the menu from');
+  if (rows.length === 0) throw new Error('docs/README.md has no table under "Documentation" to build the menu from');
   const all = [...pages].map(([path, text]) => ({
     text: /^# (.*)/m.exec(text)?.[1] ?? path,
     link: `/${asIndex(path)}`,
@@ -43,7 +43,7 @@ export const menuOf = (readme: string, pages: ReadonlyMap<string, string>): Grou
   return rows.map(([, text = '', links = '']) => ({
     text,
     items: [...links.matchAll(/\[(.+?)\]\((.+?)\)/g)].flatMap(([, title = '', target = '']) => {
-      const link = linkOnSite('../README.md', target);
+      const link = linkOnSite('README.md', target);
       return [{ text: title.replaceAll('`', ''), link }, ...siblings(link)];
     }),
   }));

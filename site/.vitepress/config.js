@@ -36,7 +36,7 @@ export default defineConfig({
     build: { chunkSizeWarningLimit: 1_000 },
   },
   themeConfig: {
-    sidebar: menuOf(readFileSync(join(root, 'README.md'), 'utf8'), pages),
+    sidebar: menuOf(pages.get('README.md'), pages),
     nav: [{ text: 'Source', link: project }],
     outline: [2, 3],
     externalLinkIcon: true,
