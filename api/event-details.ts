@@ -1,6 +1,6 @@
 /** Machine-readable details of the operator's Events. They are stored as annotations, so that tools need not parse messages. */
 import { ANNOTATIONS } from './names.ts';
-import { omitUndefined } from './omit-undefined.ts';
+import { omitUndefined } from './util/omit-undefined.ts';
 
 export type EventDetails = {
   /** Names of the members and Pods that the Event is about. */

@@ -5,12 +5,12 @@
  */
 
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
-import { equalJson } from './equal-json.ts';
 import { isForeignMember } from './foreign-member.ts';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
 import { GROUP, NON_ROOT_ID } from './names.ts';
-import { omitUndefined } from './omit-undefined.ts';
 import { matchesSelector, toRequirements } from './selectors.ts';
+import { equalJson } from './util/equal-json.ts';
+import { omitUndefined } from './util/omit-undefined.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 

@@ -5,8 +5,8 @@
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import type { HelperSource } from './helper-pod.ts';
 import { CONTAINER } from './names.ts';
-import { omitUndefined } from './omit-undefined.ts';
-import { compare, quantityToNumber } from './quantity.ts';
+import { omitUndefined } from './util/omit-undefined.ts';
+import { compare, quantityToNumber } from './util/quantity.ts';
 
 /** Raising one of these can stop backups or restores that work today. */
 const REQUESTS = {

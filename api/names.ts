@@ -2,7 +2,7 @@
  * Names, labels and annotations shared by the functions, the controller and kubectl users. Changing one makes the
  * operator lose track of the objects of running clusters.
  */
-import { fingerprint } from './fingerprint.ts';
+import { fingerprint } from './util/fingerprint.ts';
 
 export const GROUP = 'etcd-operator.cozystack.io';
 export const VERSION = 'v1alpha2';

@@ -1,6 +1,6 @@
 import { configuredOptions } from './etcd-options.ts';
 import type { EtcdMemberOptions, EtcdMemberSpec } from './generated/etcdmember.gen.ts';
-import { canonicalQuantity } from './quantity.ts';
+import { canonicalQuantity } from './util/quantity.ts';
 
 const canonicalQuantities = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
   map === undefined

@@ -2,7 +2,7 @@
  * Assigns namespaces to the controller's shards and names their Leases. Replicas of different releases run side by side
  * during an upgrade, so none of these results may ever change.
  */
-import { fingerprint } from './fingerprint.ts';
+import { fingerprint } from './util/fingerprint.ts';
 
 /** The controller's Role lists this many Leases. */
 export const MAX_SHARDS = 16;

@@ -2,7 +2,7 @@
  * Runs the steps of a Composition the way Crossplane 2.4 does, for previews and tests. The reference is Crossplane's
  * `FunctionComposer.Compose` and `FetchingFunctionRunner.RunFunction`.
  */
-import { equalJson } from '../api/equal-json.ts';
+import { equalJson } from '../api/util/equal-json.ts';
 import { asRecord } from './composing/cluster.ts';
 import type {
   Compose,

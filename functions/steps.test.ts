@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, API_VERSION, memberName } from '../api/names.ts';
-import { omitUndefined } from '../api/omit-undefined.ts';
+import { omitUndefined } from '../api/util/omit-undefined.ts';
 import { fc } from '../test/property.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from './composing/cluster.ts';
 import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/protocol.ts';

@@ -1,6 +1,6 @@
 /** Code that only some commands need. It is bundled into a separate file so that it does not slow down every start. */
 
-export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/verified-database.ts';
+export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/files/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
 export * as hashes from '../runtime/controllers/template-hash.ts';
 export {

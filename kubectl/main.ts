@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { PORTS } from '../api/names.ts';
-import { plainText } from '../api/plain-text.ts';
+import { plainText } from '../api/util/plain-text.ts';
 import release from '../package.json' with { type: 'json' };
 import { createKube } from '../runtime/adapters/kube/kube-client.ts';
 import { getFromPod } from '../runtime/adapters/kube/request.ts';

@@ -2,6 +2,7 @@ import { matchesGlob } from 'node:path';
 import { type Shard, shardOf } from '../api/shards.ts';
 import type { WatchCache } from './adapters/kube/watch-cache.ts';
 import type { WatchIncident } from './adapters/kube/watch-loop.ts';
+import { registerArchiveMetrics } from './controllers/archiver/metrics.ts';
 import { parseClusterKey } from './controllers/context.ts';
 import { clusterKeyForRequest, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
 import { registerFleetMetrics } from './controllers/manager/fleet-metrics.ts';
@@ -14,7 +15,6 @@ import {
 import { runPolicyCounter } from './controllers/policies/counting.ts';
 import { runPolicyWaves } from './controllers/policies/waves.ts';
 import { createQueues } from './controllers/queues.ts';
-import { registerArchiveMetrics } from './controllers/snapshots/archive-metrics.ts';
 import { countCompletions, createBackupMetrics, updateBackupMetrics } from './controllers/snapshots/backup-metrics.ts';
 import { clusterOfSubscriber } from './controllers/users/users.ts';
 import { startWatches } from './controllers/watches.ts';

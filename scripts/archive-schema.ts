@@ -1,6 +1,6 @@
 /** The schemas of continuous backup that several definitions share. `npm run generate` writes them below their markers. */
 
-import { DEFAULT_KEEP_FOR, MAX_REPORTED } from '../api/archive.ts';
+import { DEFAULT_KEEP_FOR, MAX_REPORTED } from '../api/backup/archive.ts';
 import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 

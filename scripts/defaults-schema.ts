@@ -2,7 +2,7 @@
  * Derives the schema of an EtcdPolicy's `spec.defaults` from the EtcdCluster spec, so that the API server rejects an
  * invalid default when the policy is applied rather than when it first reaches a cluster.
  */
-import { omitUndefined } from '../api/omit-undefined.ts';
+import { omitUndefined } from '../api/util/omit-undefined.ts';
 import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 

@@ -6,8 +6,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 
-/** The layers of each directory, from top to bottom. A layer is a subdirectory or a single file. */
-const LAYERS: Readonly<Record<string, readonly string[]>> = {
+/**
+ * The layers of each directory, from top to bottom. A layer is a subdirectory, a file, or a list of them that may import
+ * each other. The longest matching path decides.
+ */
+const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> = {
   // Controllers and adapters execute the core's decisions, so they import it. The ports are interfaces that all of them import.
   'runtime/': [
     'main.ts',
@@ -30,7 +33,9 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'users',
     'certificates',
     'updates',
+    'archiver/pod.ts',
     'snapshots',
+    'archiver',
     'histories',
     'archive',
     'policies',
@@ -38,13 +43,16 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'restore',
     'defragmentation',
     'takeover',
-    'members',
+    // Old members leave through the same membership operations as the cluster's own.
+    ['members', 'takeover/first-snapshot.ts', 'takeover/remove-members.ts'],
     'bootstrap',
     'deletion',
     'repair',
+    'hash-check',
     'placement',
     'pods',
-    'cluster',
+    // Old members vote, so every question about quorum includes them.
+    ['cluster', 'takeover/state'],
     'store',
   ],
   'runtime/controllers/': [
@@ -57,18 +65,23 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'stale-status.ts',
     'update-status.ts',
     'execute.ts',
+    'observe-cluster.ts',
     'tracing',
     'users',
     'updates',
+    'takeover',
+    'histories',
+    'snapshots/schedules.ts',
+    'archiver',
     'snapshots',
     'policies',
     'quorum-loss',
     'restore',
     'defragmentation',
-    'takeover',
+    'hash-check',
     'members',
-    'observe',
     'certificates',
+    'observe',
     'disruption-budget.ts',
     'member-calls.ts',
     'writes.ts',
@@ -121,7 +134,7 @@ const LAZY: Readonly<Record<string, readonly string[]>> = {
     'runtime/controllers/template-hash.ts',
     'runtime/core/snapshots/download-pod.ts',
     'runtime/core/successors.ts',
-    'runtime/agent/verified-database.ts',
+    'runtime/agent/files/verified-database.ts',
   ],
   'kubectl/files/parse.ts': [],
   'kubectl/files/print.ts': [],
@@ -194,13 +207,18 @@ const layerViolations = (path: string, source: string): string[] =>
   Object.entries(LAYERS).flatMap(([directory, layers]) => {
     if (!path.startsWith(directory) || isTest(path)) return [];
     const layerName = (file: string): string => file.slice(directory.length).split('/')[0] ?? '';
-    const own = layers.indexOf(layerName(path));
+    const paths = layers.flat().toSorted((a, b) => b.length - a.length);
+    const position = (file: string): number => {
+      const match = paths.find((one) => `${file}/`.startsWith(`${directory}${one}/`));
+      return layers.findIndex((layer) => [layer].flat().some((one) => one === match));
+    };
+    const own = position(path);
     if (own < 0)
       return [
         `${path}: add ${layerName(path)} to LAYERS in scripts/imports.ts, above what it imports and below what imports it`,
       ];
     return parseImports(path, source)
-      .filter((target) => target.startsWith(directory) && layers.indexOf(layerName(target)) < own)
+      .filter((target) => target.startsWith(directory) && position(target) < own)
       .map(
         (target) =>
           `${path} imports ${target}, which is above it in LAYERS: move the shared code down to ${layerName(path)}`,

@@ -1,10 +1,10 @@
 /** Previews offline what policies would do to an EtcdCluster before they are applied. */
 
-import { equalJson } from '../api/equal-json.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../api/generated/etcdquorum.gen.ts';
 import { restartRelevantSpec } from '../api/restart-part.ts';
+import { equalJson } from '../api/util/equal-json.ts';
 import { QUORUM_KEY } from '../functions/composing/cluster-state.ts';
 import type { Struct } from '../functions/composing/protocol.ts';
 import { changedFields, evaluatePolicies } from '../functions/policy/decide.ts';

@@ -1,6 +1,6 @@
 /** The text and JSON output of `npm run policy`. CI jobs parse the JSON, so never rename or remove its fields. */
-import { plainText } from '../api/plain-text.ts';
-import { pluralize } from '../api/pluralize.ts';
+import { plainText } from '../api/util/plain-text.ts';
+import { pluralize } from '../api/util/pluralize.ts';
 import type { Change, Preview, Rollout } from './policy-preview.ts';
 
 export type Line = {

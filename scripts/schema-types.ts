@@ -1,7 +1,7 @@
 /** Generates the TypeScript types of one kind, with a named type for each nested object and enum. */
 
 import { compile, type JSONSchema } from 'json-schema-to-typescript';
-import { omitUndefined } from '../api/omit-undefined.ts';
+import { omitUndefined } from '../api/util/omit-undefined.ts';
 import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, type Kind, kubernetesType, type Schema } from './schema.ts';
 
 const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);

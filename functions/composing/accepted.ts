@@ -1,8 +1,8 @@
 /** Decides which changes to an EtcdCluster's spec are applied and which are rejected. */
 
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import { acceptExternalService } from './external-access.ts';

@@ -1,5 +1,5 @@
 import { API_VERSION } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Resource } from './protocol.ts';
 
 /** The EtcdCluster `demo` as Crossplane passes it to a step. */

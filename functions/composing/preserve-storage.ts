@@ -7,8 +7,8 @@
 import { databaseLimitOfVolume, ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
 import { DATA_VOLUME } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { compare, quantityToNumber } from '../../api/quantity.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { compare, quantityToNumber } from '../../api/util/quantity.ts';
 import { asRecord, type Cluster, clusterAsWritten, DEFAULT_VOLUME_SIZE } from './cluster.ts';
 import { hasBootstrapped, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './protocol.ts';

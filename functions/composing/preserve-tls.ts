@@ -11,7 +11,7 @@ import type {
 } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, RenderError } from './cluster.ts';
 import { CERTIFICATES_KEY, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './protocol.ts';

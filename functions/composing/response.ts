@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { BlockedByPolicyError, RenderError } from './cluster.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from './protocol.ts';
 

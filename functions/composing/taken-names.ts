@@ -3,8 +3,8 @@
  * an object and later delete it with the EtcdCluster.
  */
 import { LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { belongsToCluster } from '../../api/ownership.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Refusal } from './accepted.ts';
 import { asRecord } from './cluster.ts';
 import { isNonEmptyString, SETTLED_SECONDS } from './cluster-state.ts';

@@ -8,8 +8,8 @@ import type {
   EtcdQuorumTlsPeer,
 } from '../../api/generated/etcdquorum.gen.ts';
 import { certificateSecretName } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { withKeyDefaults } from '../../api/private-key.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Cluster } from './cluster.ts';
 import { CERT_MANAGER_GROUP } from './shared-issuer.ts';
 

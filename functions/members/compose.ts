@@ -1,11 +1,11 @@
 /** The `Members` step composes the EtcdQuorum, one EtcdMember per slot, and the EtcdDefragPolicy. */
 
 import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
-import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { fingerprint } from '../../api/util/fingerprint.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { acceptSpec } from '../composing/accepted.ts';
 import { additionalMetadataOf, buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, getPolicyResult, parseCluster } from '../composing/cluster.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a cluster's quota can be derived from its volume size. Existing data must never exceed it. */
 
 import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
-import { quantityToNumber } from '../../api/quantity.ts';
+import { quantityToNumber } from '../../api/util/quantity.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';

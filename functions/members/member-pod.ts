@@ -27,8 +27,8 @@ import {
   PORTS,
   peerServiceName,
 } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { isEqual, sum } from '../../api/quantity.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { isEqual, sum } from '../../api/util/quantity.ts';
 import { buildMetadata, buildPodMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { resolveTls } from '../composing/transport-security.ts';

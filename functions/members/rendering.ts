@@ -6,12 +6,12 @@
  * their templates differ, so a mixed cluster could never finish a CA rotation.
  */
 
-import { equalJson } from '../../api/equal-json.ts';
-import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { fingerprint } from '../../api/util/fingerprint.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasBootstrapped, isNonEmptyString, isSettled, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';

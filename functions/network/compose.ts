@@ -12,7 +12,7 @@ import {
   peerServiceName,
   voterSelector,
 } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum, ttlSeconds } from '../composing/cluster-state.ts';

@@ -3,8 +3,6 @@
  * no longer are, it closes by selecting no Pod, because deleting it would release its address and node port.
  */
 import type { Service } from 'kubernetes-types/core/v1.js';
-import { equalJson } from '../../api/equal-json.ts';
-import { fingerprint } from '../../api/fingerprint.ts';
 import type { EtcdClusterExternalService } from '../../api/generated/etcdcluster.gen.ts';
 import {
   ANNOTATIONS,
@@ -15,9 +13,11 @@ import {
   ROLE_NONE,
   voterSelector,
 } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { sortedJson } from '../../api/sorted-json.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { fingerprint } from '../../api/util/fingerprint.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { sortedJson } from '../../api/util/sorted-json.ts';
 import { acceptSpec } from '../composing/accepted.ts';
 import { buildMetadata, withoutReservedKeys } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';

@@ -3,7 +3,7 @@
  * object, but stops at a forbidden one, without applying the remaining objects or updating the status.
  */
 import type { ResourceQuota, Service } from 'kubernetes-types/core/v1.js';
-import { compare } from '../../api/quantity.ts';
+import { compare } from '../../api/util/quantity.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import type { ResourceSelector, RunFunctionRequest } from '../composing/protocol.ts';
 

@@ -1,6 +1,6 @@
 /** Evaluates the CEL expressions from `limits.ts` as the API server does. */
 import { Environment } from '@marcbachmann/cel-js';
-import { compare } from '../../api/quantity.ts';
+import { compare } from '../../api/util/quantity.ts';
 
 /** An amount such as 8Gi, as returned by `quantity()` in Kubernetes CEL. */
 class Quantity {

@@ -4,8 +4,8 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdclust
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { readPolicyWaves } from '../../api/policy-wave.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import {
   asRecord,
   type Cluster,

@@ -1,12 +1,12 @@
 /** Evaluates the EtcdPolicies for a cluster: which defaults and patches it gets, and whether its spec is rejected. */
 
-import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { PolicyWaves } from '../../api/policy-wave.ts';
-import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { compare } from '../../api/util/quantity.ts';
 import { asRecord, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { ATOMIC_FIELDS, type EffectiveSpec, effectiveSpec, type PolicyContribution } from './effective.ts';
 import { matchesNamespace } from './match.ts';

@@ -1,7 +1,7 @@
 /** Computes a cluster's effective spec: the user's spec with the defaults and patches of policies applied. */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { compare } from '../../api/quantity.ts';
+import { compare } from '../../api/util/quantity.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { applyPolicyPatch, type ProtectedFields } from './patches.ts';
 

@@ -5,8 +5,9 @@
  * To add a limit, add it here and to the schema in runtime/crds/etcdpolicy.yaml, then run `npm run generate`.
  * Expressions may only use the CEL features of Kubernetes 1.30.
  */
+
+import type { StoreKind, Stores } from '../../api/backup/stores.ts';
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
-import type { StoreKind, Stores } from '../../api/stores.ts';
 
 /** The kinds that limits apply to. `kubectl scale` and autoscalers write a `Scale` instead of an EtcdCluster. */
 export const LIMITED_KINDS = ['EtcdCluster', 'Scale', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'] as const;

@@ -3,7 +3,7 @@ import type { Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Refusal } from '../composing/accepted.ts';
 import { asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';

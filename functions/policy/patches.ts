@@ -1,7 +1,7 @@
 /** Applies the JSON patches of policies to an object. */
 import patches, { type Operation } from 'fast-json-patch';
-import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdPolicyPatch } from '../../api/generated/etcdpolicy.gen.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
 
 export type PatchResult<T extends object> = {
   readonly object: T;

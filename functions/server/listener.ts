@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { Logger } from 'pino';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type RejectionReason, verifyClientCertificate } from './client-certificates.ts';
 import type { Metrics } from './metrics.ts';
 import { type Address, formatAddress } from './options.ts';

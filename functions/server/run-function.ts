@@ -15,7 +15,7 @@ import {
   Status,
 } from '@crossplane-org/function-sdk-typescript';
 import type { ServiceDefinition } from '@grpc/grpc-js';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type {
   Requirements,
   Resource,

@@ -8,8 +8,8 @@ import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { acceptSpec, type Refusal } from '../composing/accepted.ts';
 import {
   asRecord,

@@ -25,8 +25,8 @@ import {
   MAX_COMMON_NAME_LENGTH,
   withNameSuffix,
 } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { privateKeySpec } from '../../api/private-key.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { clientCommonName, type IssuerType } from '../composing/shared-issuer.ts';

@@ -2,8 +2,8 @@
 
 import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
 import { type CertificatePurpose, LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, secondsToNextCall } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';

@@ -5,7 +5,7 @@ import type {
   EtcdCertificateSetCertificateSpec,
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { QUORUM_KEY } from '../composing/cluster-state.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';

@@ -1,7 +1,7 @@
 /** Composes the ConfigMap that applications use to connect to the cluster. */
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { clientAddress, clusterLabels, connectionConfigMapName, TLS_FILES } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';

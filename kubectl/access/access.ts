@@ -4,7 +4,7 @@ import { Agent as HttpsAgent } from 'node:https';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
 import { FileError, readTextFile, type TextFile } from '../files/read.ts';
 import { runCredentialPlugin } from './exec-plugin.ts';

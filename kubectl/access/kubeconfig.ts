@@ -2,7 +2,7 @@
  * Interprets kubeconfigs as kubectl does: how several files are merged and what the flags override. The client-node
  * library does this too, but loading it takes longer than everything else that the plugin does.
  */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 
 /** The connection flags shared with kubectl. */
 export type AccessFlags = {

@@ -1,6 +1,7 @@
 /** Looks up the meaning of a reason and its remedy for the affected object. */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+
 import { REASONS, type Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Action, type ActionBuilder, editField, type Kubectl, type Subject } from './actions.ts';
 import { REMEDIES, type RemedyDefinition } from './remedies.ts';
 

@@ -2,9 +2,9 @@
 
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 import { LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { etcdUserName, type NamespacedName, userClusterRef, userSecretName } from '../../api/users.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { State } from '../cluster/health.ts';
 import { OUTPUT_VERSION } from '../cluster/status.ts';
 import { buildUserStatus, type UserStatus } from '../cluster/users.ts';

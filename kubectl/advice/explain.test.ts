@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { createHarness, type Harness } from '../../test/controllers/harness.ts';
-import { bootstrappedWithTls } from '../../test/controllers/tls-secrets.ts';
+import { bootstrappedWithTls } from '../../test/controllers/security/tls-secrets.ts';
 import { readCluster } from '../cli/read.ts';
 import { known, type ObservedCauses } from '../cluster/observed.ts';
 import type { Kubectl } from './actions.ts';

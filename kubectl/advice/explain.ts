@@ -2,8 +2,8 @@
 
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isArchiveSuspended, observedArchive } from '../cluster/archive.ts';
 import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
 import { type Cause, causeOf, mergeConditions, type State } from '../cluster/health.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { Event, Pod } from 'kubernetes-types/core/v1.js';
-import { findContinuousSchedule } from '../../api/archive.ts';
+import { findContinuousSchedule } from '../../api/backup/archive.ts';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
   isKubeError,

@@ -1,10 +1,10 @@
 /** The flags and the placement of the temporary Pods that read from a backup store. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import { proxyUrlProblem } from '../../api/backup/proxy-url.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStoreProxy } from '../../api/generated/etcdsnapshot.gen.ts';
 import { type HelperSource, helperSource } from '../../api/helper-pod.ts';
 import { LABELS } from '../../api/names.ts';
-import { proxyUrlProblem } from '../../api/proxy-url.ts';
 import { withoutDefaultIDs } from '../../api/user-ids.ts';
 import { type Resource, resources } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';

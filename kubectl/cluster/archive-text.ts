@@ -1,7 +1,7 @@
 /** Formats the state of a continuous backup. */
-import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
-import { formatBytes } from '../../api/bytes.ts';
-import { pluralize } from '../../api/pluralize.ts';
+import type { ArchiveStatus, ArchiveWindow } from '../../api/backup/archive.ts';
+import { formatBytes } from '../../api/util/bytes.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { ago, type Cell, duration, labelled, type Page, table } from '../util/terminal.ts';
 import { type ArchiveSpan, isArchiving, withGaps } from './archive.ts';
 

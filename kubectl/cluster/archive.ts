@@ -1,7 +1,7 @@
 /** What the API objects record about a cluster's continuous backup. */
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { ArchiveStatus, ArchiveWindow } from '../../api/archive.ts';
+import type { ArchiveStatus, ArchiveWindow } from '../../api/backup/archive.ts';
 import { LABELS } from '../../api/names.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 

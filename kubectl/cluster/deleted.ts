@@ -1,8 +1,8 @@
 /** Finds deleted clusters that can still be resumed from their retained volumes. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { parseRetainedMember, parseRetainedUntil } from '../../api/retained-volume.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 
 export type DeletedCluster = {
   readonly name: string;

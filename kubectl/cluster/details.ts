@@ -2,7 +2,7 @@
 import type { ConditionDetails, MemberDetails } from '../../api/conditions.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { legacyConditionDetails, legacyMemberDetails, type Reported } from './legacy-messages.ts';
 
 export type Details = ConditionDetails &

@@ -20,8 +20,8 @@ import {
   snapshotSelector,
   TLS_FILES,
 } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { withoutDefaultIDs } from '../../api/user-ids.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isStatefulSetPod } from './adopted.ts';
 
 export const ETCDCTL = 'etcdctl';

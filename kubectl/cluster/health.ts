@@ -3,10 +3,10 @@
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { pluralize } from '../../api/pluralize.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { TRANSIENT_REASONS } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { adoptedMembers } from './adopted.ts';
 import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
 

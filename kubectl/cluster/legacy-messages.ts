@@ -8,7 +8,7 @@
 
 import type { ConditionDetails, MemberDetails, RecoveryOption } from '../../api/conditions.ts';
 import type { EventDetails } from '../../api/event-details.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { splitMessage } from './message.ts';
 
 export type Reported = { readonly type: string; readonly reason: string; readonly message?: string };

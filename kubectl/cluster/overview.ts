@@ -1,6 +1,6 @@
 /** Builds the result of `status` without a name. It uses only the EtcdClusters, so that one list request is enough. */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { DeletedCluster } from './deleted.ts';
 import { type ClusterHealth, evaluateHealth, severity } from './health.ts';
 import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';

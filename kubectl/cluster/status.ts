@@ -4,14 +4,14 @@
  */
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { ArchiveStatus } from '../../api/archive.ts';
+import type { ArchiveStatus } from '../../api/backup/archive.ts';
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type AdoptedMember, adoptedMembers, isAdoptedInPlace } from './adopted.ts';
 import { isArchiveSuspended, observedArchive } from './archive.ts';
 import { memberDetails } from './details.ts';

@@ -1,6 +1,6 @@
 /** Formats the contents of a backup destination, and the ways to get to its data. */
-import { formatBytes } from '../../api/bytes.ts';
-import { pluralize } from '../../api/pluralize.ts';
+import { formatBytes } from '../../api/util/bytes.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { ago, colourize, labelled, type Page, table, wrap } from '../util/terminal.ts';
 import { windowsText } from './archive-text.ts';
 import { type ListedHistory, type StoreListing, snapshotDirectory } from './stored.ts';

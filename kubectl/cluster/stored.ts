@@ -1,6 +1,7 @@
 /** What a cluster's backup destination holds, as `restore` and `snapshot list` report it. */
+
+import type { StoredBackups, StoredHistory } from '../../api/backup/histories.ts';
 import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
-import type { StoredBackups, StoredHistory } from '../../api/histories.ts';
 import { isList, isRecord, isString } from '../util/fields.ts';
 import { isClusterID } from './archive.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';

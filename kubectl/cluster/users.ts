@@ -1,10 +1,10 @@
 /** Summarizes EtcdUsers. They never affect a cluster's state, because any namespace can create one that names it. */
 
 import type { EtcdUser, EtcdUserGrant, EtcdUserLogin } from '../../api/generated/etcduser.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { pluralize } from '../../api/pluralize.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { etcdUserName } from '../../api/users.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { type Cause, causeOf } from './health.ts';
 
 export type UserStatus = {

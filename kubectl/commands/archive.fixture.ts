@@ -1,7 +1,7 @@
 /** A cluster with a continuous backup that has one gap, and no running member. */
-import type { ArchiveWindow } from '../../api/archive.ts';
+import type { ArchiveWindow } from '../../api/backup/archive.ts';
 import { LABELS } from '../../api/names.ts';
-import { ARCHIVER_CONTAINER } from '../../runtime/core/snapshots/archiver-pod.ts';
+import { ARCHIVER_CONTAINER } from '../../runtime/core/archiver/pod.ts';
 import { ARCHIVER_REQUEST_ENV } from '../../runtime/core/store/archive.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { createFakeApi, type FakeApi, NAMESPACE } from './user.fixture.ts';

@@ -1,7 +1,7 @@
 /** How the commands that are not specific to continuous backup present it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ARCHIVER_CONTAINER } from '../../runtime/core/snapshots/archiver-pod.ts';
+import { ARCHIVER_CONTAINER } from '../../runtime/core/archiver/pod.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { remedyFor } from '../advice/advice.ts';
 import type { Connection } from '../cli/command.ts';

@@ -3,8 +3,8 @@
  * implicitly, which become explicit spec fields here.
  */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { quantityToNumber } from '../../api/quantity.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { quantityToNumber } from '../../api/util/quantity.ts';
 import {
   type Fields,
   isBoolean,

@@ -1,9 +1,10 @@
 /** Converts etcd's flags, environment variables and configuration keys to `spec.options`. */
-import { formatBytes } from '../../api/bytes.ts';
+
 import { databaseLimitOfVolume } from '../../api/default-quota.ts';
 import { FIXED_FLAGS, isValidOptionValue, type OptionValue, parseFlag } from '../../api/etcd-options.ts';
-import { quantityToNumber } from '../../api/quantity.ts';
 import { compareVersions } from '../../api/upgrade-path.ts';
+import { formatBytes } from '../../api/util/bytes.ts';
+import { quantityToNumber } from '../../api/util/quantity.ts';
 import { isList, isRecord, isString } from '../util/fields.ts';
 import { DROPPED, type Warn } from './manifest.ts';
 import { nonEmpty, type Reader } from './reader.ts';

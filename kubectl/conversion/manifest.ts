@@ -1,5 +1,5 @@
 /** The result of a conversion, and the parts of a manifest that are converted alike for every source. */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { quantityAdvice } from '../files/spec-mistakes.ts';
 import { type Fields, isQuantity, isRecord } from '../util/fields.ts';
 

@@ -1,6 +1,6 @@
 /** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, and of the CoreOS operator. */
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Fields, isString, trackFields, withoutNulls } from '../util/fields.ts';
 import { convertClusterSpec, convertStore, warnUnconverted } from './aenix.ts';
 import { COREOS_KINDS, COREOS_VERSION, convertCoreOS } from './coreos/objects.ts';

@@ -2,7 +2,7 @@
  * Reads input that no schema has validated: chart values, and the CoreOS operator's objects. A value of the wrong type
  * is an error here, because falling back to the default could turn off TLS.
  */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Fields, isQuantity, isRecord, trackFields } from '../util/fields.ts';
 import { convertQuantity, DROPPED, type Reject, type Warn } from './manifest.ts';
 

@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { plainText } from '../../api/plain-text.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 
 export type TextFile = { readonly name: string; readonly text: string };
 

@@ -2,7 +2,7 @@
  * Says what to write instead of values that the API server rejects with a type name or a regular expression. It checks
  * the schema before the CEL rules, so a CRD cannot provide these messages itself.
  */
-import { quantityToNumber } from '../../api/quantity.ts';
+import { quantityToNumber } from '../../api/util/quantity.ts';
 import { isRecord } from '../util/fields.ts';
 
 export type Mistake = { readonly path: readonly string[]; readonly message: string };

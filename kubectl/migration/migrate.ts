@@ -1,6 +1,6 @@
 /** Prints the plans, asks for confirmation and migrates the clusters one after the other. */
-import { plainText } from '../../api/plain-text.ts';
-import { pluralize } from '../../api/pluralize.ts';
+import { plainText } from '../../api/util/plain-text.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { type CommandContext, serializeReport } from '../cli/command.ts';
 import { CommandError } from '../cli/command-error.ts';
 import { KINDS } from './core/objects.ts';

@@ -1,6 +1,6 @@
 /** The report of `kubectl etcd migrate`, which `-o json` prints. */
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { pluralize } from '../../api/pluralize.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
 import { applyMergePatch } from '../util/merge-patch.ts';
 import { type Migration, type Mode, type Plan, recordName, type Source } from './core/migration.ts';
 import { distinct, find, type Id, type Json, type Manifest, type Objects, title, toObject } from './core/objects.ts';

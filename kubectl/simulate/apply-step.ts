@@ -1,6 +1,6 @@
 /** Computes the state of a cluster after a step has succeeded. A membership change is applied as a single step. */
 import { incarnationName } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';

@@ -1,8 +1,9 @@
 /** What an edit means for point-in-time recovery. */
-import { parseAgeMs } from '../../api/age.ts';
-import { DEFAULT_KEEP_FOR } from '../../api/archive.ts';
-import { equalJson } from '../../api/equal-json.ts';
+
+import { DEFAULT_KEEP_FOR } from '../../api/backup/archive.ts';
 import type { EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
+import { parseAgeMs } from '../../api/util/age.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
 
 type Backup = Pick<EtcdSnapshotScheduleSpec, 'destination' | 'continuous'> | undefined;
 

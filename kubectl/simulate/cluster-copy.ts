@@ -6,8 +6,8 @@ import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, CONTAINER, incarnationName, LABELS, parseOrdinal, peerURL } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { compare } from '../../api/quantity.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { compare } from '../../api/util/quantity.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,

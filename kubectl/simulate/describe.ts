@@ -1,7 +1,8 @@
 /** Converts planner steps and object changes to the form that `plan` reports. */
-import { equalJson } from '../../api/equal-json.ts';
+
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Rendered } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';

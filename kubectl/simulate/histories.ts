@@ -1,8 +1,9 @@
 /** Relates the histories in a store and finds the ways to their data, with the operator's own rules. */
+
+import type { StoredBackups, StoredHistory } from '../../api/backup/histories.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
-import type { StoredBackups, StoredHistory } from '../../api/histories.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { findNewest, findTips, hasData } from '../../runtime/core/histories/lineage.ts';
 import { decideStart, type StartRequest } from '../../runtime/core/histories/start.ts';
 import { sourceURI } from '../../runtime/core/store/sources.ts';

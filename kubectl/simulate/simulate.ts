@@ -2,14 +2,15 @@
  * Simulates an edit of an EtcdCluster on a copy of the live cluster. The composition functions render the objects, the
  * operator's own planner chooses each step, and every step succeeds immediately.
  */
-import { equalJson } from '../../api/equal-json.ts';
+
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { SCHEDULE_KEY } from '../../functions/backup/compose.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';

@@ -1,5 +1,5 @@
 /** JSON merge patches (RFC 7396). */
-import { equalJson } from '../../api/equal-json.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
 import { isRecord, type Json } from './fields.ts';
 
 const asRecord = (value: unknown): Json => (isRecord(value) ? value : {});

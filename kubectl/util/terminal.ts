@@ -2,7 +2,7 @@
  * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
  * {@link sanitize}.
  */
-import { plainText } from '../../api/plain-text.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'bold';
 

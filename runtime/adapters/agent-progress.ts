@@ -1,5 +1,5 @@
 /** Polls running agents. */
-import { readArchiverReport } from '../core/snapshots/archive-reports.ts';
+import { readArchiverReport } from '../core/archiver/reports.ts';
 import type { SnapshotProgress } from '../core/snapshots/snapshot-plan.ts';
 import type { ArchiverReport } from '../core/store/archive.ts';
 import { fetchBounded } from './bounded-fetch.ts';

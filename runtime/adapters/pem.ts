@@ -3,7 +3,7 @@
  * event loop, so expensive input is rejected: a Secret with 790 deliberately slow keys would take 92 s.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { plainText } from '../../api/plain-text.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 
 /** The message states which limit was exceeded. */
 export class LimitExceededError extends Error {

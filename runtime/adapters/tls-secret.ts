@@ -5,8 +5,8 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { IN_USE_TYPE } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
-import { plainText } from '../../api/plain-text.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 import type { ObservedCA, ObservedLeaf, ObservedSecret } from '../core/cluster/trust.ts';
 import { MAX_CAS, MAX_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';

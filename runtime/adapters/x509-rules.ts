@@ -4,7 +4,7 @@
  * `test/contract/certificate-rules.test.ts` checks them against real etcd.
  */
 import type { X509Certificate } from 'node:crypto';
-import { plainText } from '../../api/plain-text.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 import { children, type Element, readElements, readOid, TAGS } from './der.ts';
 
 const EXTENSIONS = {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import type { S3Credentials } from '../adapters/s3/s3-store.ts';
 import type { LocationOf, StoreLocation } from '../core/store/location.ts';

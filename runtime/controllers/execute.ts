@@ -7,6 +7,7 @@ import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } fro
 import type { ControllerContext } from './context.ts';
 import { defragmentOnRequest, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
+import { blockWrites, endSearch, startSearch, unblockWrites } from './histories/steps.ts';
 import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/bootstrap.ts';
 import { removeFinalizers, teardown } from './members/deletion.ts';
 import { deleteEarly, provisionVolumeEarly } from './members/early-volume.ts';
@@ -55,9 +56,8 @@ import {
 } from './restore/in-place.ts';
 import { abandonRestore, advanceRestore, beginRestore, completeRestore, seedFromSnapshot } from './restore/restore.ts';
 import { seed } from './restore/seed.ts';
-import { snapshotOldMembers } from './snapshots/first-snapshot.ts';
-import { blockWrites, endSearch, startSearch, unblockWrites } from './snapshots/histories.ts';
 import { beginTakeover } from './takeover/begin.ts';
+import { snapshotOldMembers } from './takeover/first-snapshot.ts';
 import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
 import { DONE, type Outcome, type StepContext } from './writes.ts';

@@ -1,7 +1,7 @@
 /** Sends the etcd requests of a step: selects the member to call and maps etcd's errors to step outcomes. */
 import { knownOr } from '../core/cluster/fact.ts';
-import { healthyOldMember, listedOldMembers } from '../core/cluster/old-members.ts';
 import type { ObjectName } from '../core/cluster/steps.ts';
+import { healthyOldMember, listedOldMembers } from '../core/takeover/state/old-members.ts';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { KubeError } from '../ports/kube.ts';
 import type { MemberEndpoint } from './context.ts';

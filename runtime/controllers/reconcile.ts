@@ -14,7 +14,7 @@ import type { FinishedSpan } from '../ports/tracing.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
-import { observe } from './observe/observe.ts';
+import { observe } from './observe-cluster.ts';
 import { preflight } from './preflight.ts';
 import { errorType, withCallSpans } from './tracing/call-spans.ts';
 import { type ChangeEnd, createChangeTracer } from './tracing/change-trace.ts';

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
-import { sortedJson } from '../../api/sorted-json.ts';
+import { sortedJson } from '../../api/util/sorted-json.ts';
 
 export const contentHash = (value: unknown): string =>
   createHash('sha256').update(sortedJson(value)).digest('hex').slice(0, 32);

@@ -7,7 +7,7 @@
  * users see them in `status.decision.rule`.
  */
 
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { formCluster } from './bootstrap/rules.ts';
 import { checkPassword, configureAuth } from './certificates/passwords.ts';
@@ -42,7 +42,6 @@ import { protectLastEndpoint, setBudget } from './members/disruption-budget.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { observedAfterEnd } from './members/end-operation.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
-import { removeOldMembers } from './members/old-members.ts';
 import { continueChange } from './members/operation.ts';
 import { unknownMembers } from './members/orphans.ts';
 import { deleteLeftovers, replaceMember, replacementBlocked, returnUnusedSlot, scale } from './members/replacement.ts';
@@ -56,6 +55,7 @@ import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
 import { evaluateWhileSuspended, SUSPENDED } from './suspension.ts';
 import { takeOver } from './takeover/begin.ts';
+import { removeOldMembers } from './takeover/remove-members.ts';
 import {
   labelOldPods,
   removeFailedOldMember,

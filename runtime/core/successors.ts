@@ -5,7 +5,6 @@
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { desiredSize } from './cluster/old-members.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { mayRemoveFirst, withNoRoom } from './cluster/surge.ts';
@@ -16,6 +15,7 @@ import { isQuotaExceeded } from './pods/resource-quota.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
 import type { Installation } from './store/installation.ts';
+import { desiredSize } from './takeover/state/old-members.ts';
 
 export type Successors = {
   readonly namespace: string;

@@ -9,7 +9,7 @@
  * produce is rejected as `BrokenAnswer`, and strings are limited to one line and a maximum length.
  */
 
-import { plainText } from '../../api/plain-text.ts';
+import { plainText } from '../../api/util/plain-text.ts';
 
 /** A member ID in lowercase hexadecimal, never "0". */
 export type MemberId = string;

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';

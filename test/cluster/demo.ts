@@ -8,7 +8,7 @@ import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { binaryPath, buildDirectory, builds, etcdBuild, type GoBuild } from '../../scripts/lib/builds.ts';
 import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { run } from '../../scripts/lib/command.ts';

@@ -8,7 +8,7 @@ import type { Etcd3, IRequestOp } from 'etcd3';
 import { minorOf } from '../../api/upgrade-path.ts';
 import { TESTED_MINORS } from '../../runtime/agent/archive/etcd-schema.ts';
 import { proveArchive } from '../../runtime/agent/archive/prove-archive.ts';
-import { saveSnapshot } from '../../runtime/agent/save-snapshot.ts';
+import { saveSnapshot } from '../../runtime/agent/files/save-snapshot.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { randomFrom } from '../random.ts';
 import { ALL_KEYS, openArchiveLab } from './archive-lab.ts';

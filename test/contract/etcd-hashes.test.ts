@@ -1,4 +1,4 @@
-/** When HashKV answers from a compaction and when it scans. runtime/controllers/observe/hash-rounds.ts relies on this. */
+/** When HashKV answers from a compaction and when it scans. runtime/controllers/hash-check/rounds.ts relies on this. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';

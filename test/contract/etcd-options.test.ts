@@ -16,7 +16,7 @@ import { connect, type SecureVersion } from 'node:tls';
 import { Etcd3 } from 'etcd3';
 import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';

@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { CONTAINER, DATA_MOUNT, incarnationName } from '../../api/names.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
-import { saveSnapshot } from '../../runtime/agent/save-snapshot.ts';
+import { saveSnapshot } from '../../runtime/agent/files/save-snapshot.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { seedFailure } from '../../runtime/core/restore/seed-failures.ts';
 import { REVISION_BUMP, type SeedReport, seedPod } from '../../runtime/core/restore/seeding.ts';

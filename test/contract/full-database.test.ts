@@ -1,13 +1,13 @@
 /**
  * Shows that real etcd may still report a database as full after a compaction, and that starting a snapshot corrects
- * the size. The controller relies on this (runtime/controllers/observe/free-pages.ts).
+ * the size. The controller relies on this (runtime/controllers/defragmentation/free-pages.ts).
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
-import { createFreePagesProbe } from '../../runtime/controllers/observe/free-pages.ts';
+import { createFreePagesProbe } from '../../runtime/controllers/defragmentation/free-pages.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isKubeError, type Kube, type KubeErrorReason, resources, type Stored } from '../../runtime/ports/kube.ts';
 
 const { configmaps, leases, namespaces, pods } = resources;

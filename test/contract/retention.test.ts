@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
-import { applyRetention, type RetentionRequest } from '../../runtime/agent/apply-retention.ts';
+import { applyRetention, type RetentionRequest } from '../../runtime/agent/snapshot/apply-retention.ts';
 import { artifactKey, manifestKey, manifestText, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
 import { type SnapshotStore, StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { connect } from '../cluster/cluster.ts';

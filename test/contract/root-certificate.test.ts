@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';

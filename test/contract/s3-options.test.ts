@@ -15,7 +15,7 @@ import { after, describe, test } from 'node:test';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import { forwardProxy, listen } from '../../runtime/adapters/s3/server.fixture.ts';
-import type { FetchRequest } from '../../runtime/agent/fetch-snapshot.ts';
+import type { FetchRequest } from '../../runtime/agent/restore/fetch-snapshot.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import { WITHOUT_NODE_IDENTITY } from '../../runtime/core/store/s3.ts';
 import { StoreError } from '../../runtime/ports/snapshot-store.ts';

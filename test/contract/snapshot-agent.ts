@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
-import type { FetchRequest } from '../../runtime/agent/fetch-snapshot.ts';
+import type { FetchRequest } from '../../runtime/agent/restore/fetch-snapshot.ts';
 import { parseReport } from '../../runtime/controllers/snapshots/snapshots.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../../runtime/core/snapshots/snapshot-job.ts';

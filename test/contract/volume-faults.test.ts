@@ -9,8 +9,8 @@ import { after, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
-import { fetchSnapshot } from '../../runtime/agent/fetch-snapshot.ts';
-import { Unrestorable } from '../../runtime/agent/unrestorable.ts';
+import { fetchSnapshot } from '../../runtime/agent/restore/fetch-snapshot.ts';
+import { Unrestorable } from '../../runtime/agent/restore/unrestorable.ts';
 import { STORE_ERROR_ADVICE, StoreError, type StoreErrorReason } from '../../runtime/ports/snapshot-store.ts';
 import { s3Server } from './s3-process.ts';
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
 import { createEtcdClientFactory } from '../../runtime/controllers/certificates/client-factory.ts';
 import { type ControllerContext, clusterKey, kinds, SELECTORS } from '../../runtime/controllers/context.ts';
-import { createDataHashProbe } from '../../runtime/controllers/observe/data-hashes.ts';
-import { createFreePagesProbe } from '../../runtime/controllers/observe/free-pages.ts';
+import { createFreePagesProbe } from '../../runtime/controllers/defragmentation/free-pages.ts';
+import { createDataHashProbe } from '../../runtime/controllers/hash-check/data-hashes.ts';
 import { createReconciler } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';

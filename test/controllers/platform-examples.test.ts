@@ -14,8 +14,8 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { type DataStore, readExample } from '../e2e/application-examples.ts';
 import { peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
 import { CLUSTER, createHarness, type Harness, NAMESPACE } from './harness.ts';
-import { condition } from './tls-scenarios.ts';
-import { ca, clusterIdentity, longValidity, operator, peerCA, putTlsSecret } from './tls-secrets.ts';
+import { condition } from './security/tls-scenarios.ts';
+import { ca, clusterIdentity, longValidity, operator, peerCA, putTlsSecret } from './security/tls-secrets.ts';
 
 const INSTANCE = 'app.kubernetes.io/instance';
 

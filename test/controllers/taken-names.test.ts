@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { inUseSecretName, LABELS } from '../../api/names.ts';
 import { proofJobName } from '../../runtime/core/snapshots/proof-job.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { authOn, deleteSecret, setRootPassword } from './auth-scenarios.ts';
-import { NAMESPACE as BACKUP_NAMESPACE, createBackupHarness, MINUTE } from './backup-harness.ts';
+import { NAMESPACE as BACKUP_NAMESPACE, createBackupHarness, MINUTE } from './backups/backup-harness.ts';
 import { CLUSTER, createHarness, type Harness, NAMESPACE } from './harness.ts';
-import { fullTls, putCertificates } from './tls-secrets.ts';
+import { authOn, deleteSecret, setRootPassword } from './security/auth-scenarios.ts';
+import { fullTls, putCertificates } from './security/tls-secrets.ts';
 
 const untilReported = (harness: Harness, reason: string) =>
   harness.until(({ quorum }) => quorum?.status?.conditions?.some((one) => one.reason === reason) === true, reason);

@@ -1,5 +1,5 @@
 /** A cert-manager with one CA issuer. Like the real one, it reissues when a spec changes, but not when its CA does. */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { CertificateAuthority } from '../../functions/server/certificates.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type CertificateOverrides, clientIdentity, tlsSecret } from '../e2e/own-secrets.ts';

@@ -2,7 +2,7 @@
  * Implements the Kubernetes port directly on the fake API server's store, without HTTP, for tests that run a scenario
  * thousands of times. It passes the same contract tests as the HTTP fake and the real API server.
  */
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { labelSelector } from '../../runtime/adapters/kube/label-selector.ts';
 import {
   apiVersionOf,

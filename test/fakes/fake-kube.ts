@@ -8,7 +8,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { KubeVerb } from '../../runtime/adapters/kube/call.ts';
 import { plainAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';

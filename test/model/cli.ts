@@ -2,7 +2,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { REAL_PLANNER } from '../scenarios/simulate.ts';
 import { type ExplorationResult, explore, type Sweep } from './explorer.ts';
 import { brokenPlanner, injectedBugs } from './injected-bugs.ts';

@@ -1,10 +1,10 @@
 /** Simulates the scheduler with the default anti-affinity, and checks where a scale-down leaves the voters. */
 import { LABELS } from '../../api/names.ts';
 import { matchesSelector } from '../../api/selectors.ts';
-import { desiredSize } from '../../runtime/core/cluster/old-members.ts';
 import type { ClusterState } from '../../runtime/core/cluster/state.ts';
 import { joiningSpec } from '../../runtime/core/pods/joining-spec.ts';
 import { mayRunOn } from '../../runtime/core/pods/scheduling.ts';
+import { desiredSize } from '../../runtime/core/takeover/state/old-members.ts';
 
 type Placed = { readonly member: string; readonly node?: string | undefined };
 

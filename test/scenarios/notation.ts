@@ -23,7 +23,7 @@ import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdMemberSpec, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { clientURL, incarnationName, memberName, peerURL } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,

@@ -14,7 +14,7 @@
  * whose input describes a cluster (see notation.ts) and whose result is the planner's decision and the reported status.
  */
 import { parseOrdinal, peerURL } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { ObservedForeign } from '../../runtime/core/cluster/observed.ts';
 import type { Retention, Step } from '../../runtime/core/cluster/steps.ts';
 import { findViolation } from '../../runtime/core/invariants.ts';

@@ -14,8 +14,8 @@ import type {
 } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, parseOrdinal, peerURL } from '../../api/names.ts';
-import { omitUndefined } from '../../api/omit-undefined.ts';
 import type { RetainedMember } from '../../api/retained-volume.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { acceptSpec } from '../../functions/composing/accepted.ts';
 import type { Cluster as FunctionCluster } from '../../functions/composing/cluster.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
@@ -32,7 +32,6 @@ import type {
   ObservedSeed,
   ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
-import { mayHaveOldMembers } from '../../runtime/core/cluster/old-members.ts';
 import { type ClusterState, classify, replacedIncarnation } from '../../runtime/core/cluster/state.ts';
 import type {
   BeginOperation,
@@ -58,6 +57,7 @@ import { REVISION_BUMP, seedPodName } from '../../runtime/core/restore/seeding.t
 import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
 import type { OwnArchive } from '../../runtime/core/store/sources.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
+import { mayHaveOldMembers } from '../../runtime/core/takeover/state/old-members.ts';
 import type { EtcdMember, EtcdMembership } from '../../runtime/ports/etcd.ts';
 import { chooseNode, forcesMajority } from './nodes.ts';
 import {

@@ -13,7 +13,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { omitUndefined } from '../../api/omit-undefined.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { binaryPath, ensureBuilds, ensureEtcd, kubernetesBuild } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { requestedKubernetes, versions } from '../../scripts/lib/versions.ts';

@@ -8,10 +8,10 @@ import { text } from 'node:stream/consumers';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 import { allCrashPoints, runScenario, type ScenarioResult } from '../controllers/crashes.ts';
-import { checkRandomEdits, EDIT_STORAGE_KINDS as STORAGES } from '../controllers/plan-predictions.ts';
 import { checkRandomFaults, STORAGE_KINDS } from '../controllers/random-faults.ts';
 import type { Scenario } from '../controllers/scenario.ts';
 import { scenarios } from '../controllers/scenarios.ts';
+import { checkRandomEdits, EDIT_STORAGE_KINDS as STORAGES } from '../controllers/status/plan-predictions.ts';
 import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';
@@ -52,7 +52,7 @@ const days: Soak = {
 const EDITS = 20;
 
 const edits: Soak = {
-  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/plan-predictions.ts',
+  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/status/plan-predictions.ts',
   cases: (seed) => seeded(STORAGES, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, STORAGES);

@@ -11,7 +11,7 @@ import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { BUCKETS, leaseEntry } from '../../runtime/agent/archive/etcd-schema.ts';
 import { fetchArchive } from '../../runtime/agent/archive/fetch-archive.ts';
 import { BoltReader } from '../../runtime/agent/bbolt/reader.ts';
-import { loadKeys } from '../../runtime/agent/snapshot-keys.ts';
+import { loadKeys } from '../../runtime/agent/encryption/snapshot-keys.ts';
 
 test('an archive of format 1 restores with the hash that its source reported', async () => {
   const root = join(import.meta.dirname, 'archive-v1');

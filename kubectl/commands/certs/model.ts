@@ -1,6 +1,6 @@
 /** Builds the result of `certs`: a cluster's certificates, when they expire and who renews them. No Secret is read. */
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Cause, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';

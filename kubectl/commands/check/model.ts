@@ -4,7 +4,7 @@
  */
 
 import { API_VERSION } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { RUNTIME, RUNTIME_PODS, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { runtimeProblem } from '../../advice/explain.ts';
 import type { ExitCode } from '../../cluster/health.ts';

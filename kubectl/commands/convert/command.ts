@@ -2,7 +2,7 @@
  * `kubectl etcd convert`: converts other operators' manifests and Bitnami's chart values to this operator's API, without
  * contacting an API server.
  */
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { Command } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { printManifests } from '../../cli/print-manifests.ts';

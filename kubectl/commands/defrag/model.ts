@@ -1,10 +1,10 @@
 /** The progress of a requested defragmentation. */
 
-import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 

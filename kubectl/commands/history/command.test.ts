@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { History } from '../../../api/archive.ts';
+import type { History } from '../../../api/backup/archive.ts';
 import { proxyEnv } from '../../../runtime/core/store/proxy.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { CommandArgs } from '../../cli/command.ts';

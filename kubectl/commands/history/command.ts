@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { json } from 'node:stream/consumers';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { History } from '../../../api/archive.ts';
+import type { History } from '../../../api/backup/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Action } from '../../advice/actions.ts';
 import { CLUSTER_ID_OPTION, parseClusterIDFlag, parseTimeFlag } from '../../cli/archive-flags.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';

@@ -1,5 +1,5 @@
 /** Builds the query and the result of `history`. */
-import type { History, HistoryEntry, HistoryQuery } from '../../../api/archive.ts';
+import type { History, HistoryEntry, HistoryQuery } from '../../../api/backup/archive.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { earlierHistories } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';

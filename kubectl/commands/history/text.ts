@@ -1,6 +1,6 @@
 /** Formats the output of `history`: the range that was searched, the revisions, and what may be missing. */
-import type { HistoryEntry } from '../../../api/archive.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import type { HistoryEntry } from '../../../api/backup/archive.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { commandsText } from '../../advice/explain-text.ts';
 import { withGaps } from '../../cluster/archive.ts';
 import { type Cell, labelled, type Page, sections, table, withRelativeTimes, wrap } from '../../util/terminal.ts';

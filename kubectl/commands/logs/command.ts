@@ -1,6 +1,7 @@
 /** `kubectl etcd logs`: merges the logs of a cluster's members, its archiver and the operator in chronological order. */
-import { parseAgeMs } from '../../../api/age.ts';
+
 import { CONTAINER, LABELS } from '../../../api/names.ts';
+import { parseAgeMs } from '../../../api/util/age.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type CommandContext, type Connection, pollAgain, serializeReport } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';

@@ -6,7 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { API_VERSION } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
-import { bootstrappedWithTls, fullTls } from '../../../test/controllers/tls-secrets.ts';
+import { bootstrappedWithTls, fullTls } from '../../../test/controllers/security/tls-secrets.ts';
 import { NAMESPACE, runAs } from '../user.fixture.ts';
 import { manifests } from './command.ts';
 

@@ -1,6 +1,6 @@
 /** `kubectl etcd manifests`: prints manifests that keep a cluster running without the operator. */
 import { LABELS } from '../../../api/names.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';

@@ -8,8 +8,8 @@ import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { buildStatus } from '../../cluster/status.ts';
 

@@ -1,5 +1,5 @@
 /** The flags of `kubectl etcd migrate`, which include those of cozystack/etcd-operator's etcd-migrate. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Command, CommandArgs } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { parseDuration } from '../../cli/duration.ts';

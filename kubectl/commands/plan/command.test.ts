@@ -4,7 +4,7 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../../../test/controllers/harness.ts';
-import { bootstrappedWithTls } from '../../../test/controllers/tls-secrets.ts';
+import { bootstrappedWithTls } from '../../../test/controllers/security/tls-secrets.ts';
 import { applyMergePatch } from '../../util/merge-patch.ts';
 import { forbidding, runAs, type User } from '../user.fixture.ts';
 import { plan } from './command.ts';

@@ -4,14 +4,14 @@
  */
 
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { compare } from '../../../api/quantity.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { compare } from '../../../api/util/quantity.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';

@@ -4,8 +4,8 @@
  */
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Cause, type Condition, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';

@@ -1,7 +1,7 @@
 /** Formats the output of `policy`: a compliance summary, then each field with its source. */
 
 import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { formatCause, notShownText } from '../../cluster/status-text.ts';
 import { type Cell, colourize, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import type { ClusterPolicies, EffectiveField, MatchedPolicy } from './model.ts';

@@ -3,7 +3,7 @@
  * EtcdCluster, which confirms the data loss. The operator does the rest, even if the plugin exits.
  */
 
-import type { ArchiveTarget } from '../../../api/archive.ts';
+import type { ArchiveTarget } from '../../../api/backup/archive.ts';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, reporting } from '../../cli/command.ts';

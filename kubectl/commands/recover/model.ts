@@ -3,8 +3,8 @@
  * the user can exit at any point and anyone can resume.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation, MemberProblem } from '../../advice/explain.ts';
 import type { RecoveryChoice } from '../../cluster/details.ts';

@@ -1,8 +1,8 @@
 /** Builds the result of `replace`: whether a member can be replaced safely, and the progress of the replacement. */
 
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { isAdoptedInPlace } from '../../cluster/adopted.ts';

@@ -1,8 +1,8 @@
 /** Builds the result of `retry`: what the operator will retry, and the outcome. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';

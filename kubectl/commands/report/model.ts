@@ -1,7 +1,7 @@
 /** Selects what goes into the archive of `report`, and formats its summary. */
 
-import { formatBytes } from '../../../api/bytes.ts';
 import { LABELS } from '../../../api/names.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import type { NotShown } from '../../cluster/observed.ts';
 import type { OUTPUT_VERSION } from '../../cluster/status.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MAX_REPORTED } from '../../../api/archive.ts';
+import { MAX_REPORTED } from '../../../api/backup/archive.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { archivedCluster, json, minute, RESTORED, WINDOWS } from '../archive.fixture.ts';

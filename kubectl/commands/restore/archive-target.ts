@@ -1,5 +1,5 @@
 /** Compares the target of a point-in-time recovery with what is known about the archive. */
-import { type ArchiveTarget, type ArchiveWindow, MAX_REPORTED } from '../../../api/archive.ts';
+import { type ArchiveTarget, type ArchiveWindow, MAX_REPORTED } from '../../../api/backup/archive.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { Refusal } from '../../advice/progress.ts';

@@ -3,7 +3,7 @@
  * an EtcdRestore. The operator does the rest, even if the plugin exits.
  */
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { CLUSTER_ID_OPTION, parseAtFlag, parseClusterIDFlag } from '../../cli/archive-flags.ts';

@@ -3,15 +3,15 @@
  * restore. All state is read from the cluster, so the user can exit and anyone can resume.
  */
 
-import type { ArchiveTarget, ArchiveWindow } from '../../../api/archive.ts';
-import { equalJson } from '../../../api/equal-json.ts';
+import type { ArchiveTarget, ArchiveWindow } from '../../../api/backup/archive.ts';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION, GROUP } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { ARCHIVING_SUSPENDED, isArchiveSuspended, isClusterID, observedArchive } from '../../cluster/archive.ts';

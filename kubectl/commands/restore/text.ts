@@ -1,6 +1,6 @@
 /** Formats a restore plan: what would be lost, then the steps. */
 
-import { equalJson } from '../../../api/equal-json.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { taskProgressText } from '../../advice/progress-text.ts';
 import { windowsText } from '../../cluster/archive-text.ts';
 import { contentsOf } from '../../cluster/stored.ts';

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { streamVerifiedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
+import { streamVerifiedSnapshot } from '../../../runtime/agent/snapshot/send-snapshot.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { putArchiver } from '../archive.fixture.ts';
 import { createFakeApi, NAMESPACE, runAs } from '../user.fixture.ts';

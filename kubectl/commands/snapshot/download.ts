@@ -1,8 +1,8 @@
 /** `kubectl etcd snapshot download`: saves a stored snapshot to a local file that `etcdutl` can read. */
 import { randomBytes } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { formatBytes } from '../../../api/bytes.ts';
 import { withNameSuffix } from '../../../api/names.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { buildStorePod, STORE_POD_OPTIONS } from '../../cli/store-pod.ts';

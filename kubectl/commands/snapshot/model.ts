@@ -2,7 +2,7 @@
  * Builds the results of `snapshot list`, `take` and `prove`. Scripts parse these objects; see {@link OUTPUT_VERSION}.
  */
 
-import { formatBytes } from '../../../api/bytes.ts';
+import type { StoreKind, Stores } from '../../../api/backup/stores.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type {
   EtcdSnapshot,
@@ -12,9 +12,9 @@ import type {
 } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { pluralize } from '../../../api/pluralize.ts';
-import type { StoreKind, Stores } from '../../../api/stores.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { type TaskProgress, type TaskStage, WAITING_MESSAGE } from '../../advice/progress.ts';
 import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';

@@ -1,9 +1,9 @@
 /** Reads a cluster's backup destination through a temporary Pod, for `snapshot list` and `restore`. */
 import { randomBytes } from 'node:crypto';
+import type { StoredBackups } from '../../../api/backup/histories.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { HelperSource } from '../../../api/helper-pod.ts';
-import type { StoredBackups } from '../../../api/histories.ts';
 import { withNameSuffix } from '../../../api/names.ts';
 import { isKubeError, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';

@@ -1,6 +1,6 @@
 /** Formats the output of `snapshot list`: which snapshots are usable, and what is wrong with the others. */
 
-import { formatBytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { formatCause } from '../../cluster/status-text.ts';
 import { storeText } from '../../cluster/stored-text.ts';
 import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';

@@ -1,6 +1,6 @@
 /** Formats the output of `space`. */
 
-import { formatBytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { ago, colourize, type Page, sections, table, wrap } from '../../util/terminal.ts';
 import type { ClusterSpace } from './model.ts';
 

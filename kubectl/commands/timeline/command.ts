@@ -1,5 +1,5 @@
 /** `kubectl etcd timeline`: shows a cluster's history, with the cause and duration of each change. */
-import { parseAgeMs } from '../../../api/age.ts';
+import { parseAgeMs } from '../../../api/util/age.ts';
 import { type Command, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCauses, readCluster, withPodStopEvents } from '../../cli/read.ts';

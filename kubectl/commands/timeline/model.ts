@@ -4,13 +4,13 @@
  */
 
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { formatBytes } from '../../../api/bytes.ts';
 import { type EventDetails, fromAnnotations } from '../../../api/event-details.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
 import { TIMESTAMP } from '../../cluster/message.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';

@@ -1,5 +1,5 @@
 /** Computes the chart of the database size. Coordinates are percentages of the plot area, measured from its top left corner. */
-import { formatBytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import type { ClusterPage } from './model.ts';
 
 export type Point = { readonly x: number; readonly y: number; readonly isSnapshot: boolean };

@@ -1,7 +1,7 @@
 /** Adapts the entries of `kubectl etcd timeline` for the page: readable titles and tool names. */
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.js';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { ifKnown, known, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { buildTimeline, type Entry, isReason } from '../timeline/model.ts';
 import { formatTimestamps, reasonTitle } from './words.ts';

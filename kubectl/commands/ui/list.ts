@@ -1,8 +1,8 @@
 /** The page's cluster list: the state shown for each cluster, the order, the summary and the filter. */
 
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { pluralize } from '../../../api/pluralize.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import type { State } from '../../cluster/health.ts';
 import type { ClusterOverview, ClusterStatusList } from '../../cluster/overview.ts';
 import { STATE_LABELS } from '../../cluster/status-text.ts';

@@ -1,5 +1,5 @@
 /** Parses the members' Prometheus metrics and keeps a short history of them for the page. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
 /** A cumulative histogram bucket: the number of writes since the member started that took at most `atMost` seconds. */
 type Bucket = { readonly atMost: number; readonly count: number };

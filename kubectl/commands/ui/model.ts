@@ -4,8 +4,8 @@
  */
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { quantityToNumber } from '../../../api/quantity.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';

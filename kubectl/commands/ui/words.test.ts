@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pluralize } from '../../../api/pluralize.ts';
 import { REASONS } from '../../../api/reasons.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { project } from '../../../scripts/release/names.ts';
 import { DOCS_BASE_URL, formatPercent, formatTimestamps, linkDocs, reasonTitle } from './words.ts';
 

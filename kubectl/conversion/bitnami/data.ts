@@ -1,5 +1,5 @@
 /** Converts the chart's values for volumes, snapshots and defragmentation. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isString } from '../../util/fields.ts';
 import { MAX_KEEP_LAST } from '../manifest.ts';
 import { DEFAULT_SIZE, type OldCluster } from '../members.ts';

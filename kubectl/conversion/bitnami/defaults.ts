@@ -2,7 +2,7 @@
  * Removes the chart's defaults for values that have no equivalent. Many users copy the whole values.yaml, and only what
  * they changed deserves a warning.
  */
-import { equalJson } from '../../../api/equal-json.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { isRecord } from '../../util/fields.ts';
 import type { Json } from '../reader.ts';
 

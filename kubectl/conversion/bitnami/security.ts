@@ -1,5 +1,5 @@
 /** Converts the chart's TLS, authentication and NetworkPolicy values. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isString } from '../../util/fields.ts';
 import type { Flag } from '../flags.ts';
 import { DROPPED } from '../manifest.ts';

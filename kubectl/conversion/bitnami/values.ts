@@ -1,7 +1,7 @@
 /** Converts the values of Bitnami's etcd chart to an EtcdCluster. */
 
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isRecord, isString, withoutNulls } from '../../util/fields.ts';
 import { buildOptions } from '../flags.ts';
 import { type Conversion, type InputError, limitReplicas, type Manifest } from '../manifest.ts';

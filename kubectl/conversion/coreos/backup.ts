@@ -1,6 +1,6 @@
 /** Converts the CoreOS operator's EtcdBackup to an EtcdSnapshot or, if it is periodic, an EtcdSnapshotSchedule. */
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isList } from '../../util/fields.ts';
 import { convertMetadata, MAX_KEEP_LAST, type Manifest } from '../manifest.ts';
 import type { Json, NamedReader } from '../reader.ts';

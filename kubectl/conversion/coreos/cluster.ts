@@ -1,7 +1,8 @@
 /** Converts the spec of the CoreOS operator's EtcdCluster. Defaults are those of its last release, 0.9.4. */
-import { equalJson } from '../../../api/equal-json.ts';
+
 import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isList, isRecord, isString } from '../../util/fields.ts';
 import { buildOptions, readEnvironment } from '../flags.ts';
 import { limitReplicas } from '../manifest.ts';

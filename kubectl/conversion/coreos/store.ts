@@ -1,6 +1,6 @@
 /** Converts the storage location of the CoreOS operator's EtcdBackup and EtcdRestore. */
 import { withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isString } from '../../util/fields.ts';
 import type { Json, NamedReader } from '../reader.ts';
 

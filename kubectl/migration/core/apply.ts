@@ -1,6 +1,6 @@
 /** The next step of a migration. Until the operator's checks have passed, the old members and their objects are only read. */
 import { adoptedVoterSelector, TLS_FILES } from '../../../api/names.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import { isApplied } from '../../util/merge-patch.ts';
 import type { Mode } from './migration.ts';
 import { find, type Id } from './objects.ts';

@@ -1,6 +1,6 @@
 /** Provides the certificates of new members. The old ones are never changed, because running members use them. */
 import { clientServiceName, TLS_FILES } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type EtcdProcess, type SecretKey, secretOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
 import { all, find, type Json, type Live, type Manifest, type Objects } from './objects.ts';

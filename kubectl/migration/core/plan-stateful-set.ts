@@ -1,6 +1,6 @@
 /** Plans the migration of a StatefulSet, whether it came from etcd.aenix.io, Bitnami's chart or elsewhere. */
 import { clientServiceName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
 import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnami/preparation.ts';
 import { convert } from '../../conversion/objects.ts';

@@ -1,7 +1,7 @@
 /** Plans a migration from the objects of a namespace. Whether etcd itself can be taken over is for the operator to say. */
 
 import { MAX_CLUSTER_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { applyMergePatch } from '../../util/merge-patch.ts';
 import type { Found } from './discover.ts';
 import { backupDependencies } from './keep.ts';

@@ -1,5 +1,5 @@
 /** Carries TLS and authentication over to the new spec. Neither is weakened without the user's consent. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Provided, peerFromNewCA, planClientTls, successorOf, supplied } from './certificates.ts';
 import { type EtcdProcess, isOn, secretOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';

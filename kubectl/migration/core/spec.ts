@@ -1,8 +1,8 @@
 /** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
 import { FIXED_FLAGS, isValidOptionValue, parseFlag } from '../../../api/etcd-options.ts';
 import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { compare } from '../../../api/quantity.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { compare } from '../../../api/util/quantity.ts';
 import { convertClusterSpec, warnUnconverted } from '../../conversion/aenix.ts';
 import { trackFields, withoutNulls } from '../../util/fields.ts';
 import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';

@@ -1,5 +1,5 @@
 /** The steps of a migration, and the building blocks that applying and undoing share. */
-import { equalJson } from '../../../api/equal-json.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { applyMergePatch, isApplied } from '../../util/merge-patch.ts';
 import { type Edit, MIGRATION, type Migration, type Plan } from './migration.ts';
 import { find, type Id, type Json, type Live, type Manifest, type Objects, title } from './objects.ts';

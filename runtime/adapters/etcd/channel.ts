@@ -18,7 +18,7 @@ import {
   type ServiceDefinition,
 } from '@grpc/grpc-js';
 import { Etcd3 } from 'etcd3';
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
 import { sharedContext } from '../tls-context.ts';
 import type { GrpcFailure } from './errors.ts';

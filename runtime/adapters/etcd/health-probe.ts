@@ -1,4 +1,4 @@
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import { type EtcdCall, EtcdError, type EtcdHealthProbe, type EtcdProbe } from '../../ports/etcd.ts';
 import { type BoundedResponse, fetchBounded, ResponseTooLargeError } from '../bounded-fetch.ts';
 import { readEtcdMetrics } from './metrics-text.ts';

@@ -14,7 +14,7 @@ import type {
   IRangeResponse,
   ISnapshotResponse,
 } from 'etcd3';
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import {
   type EtcdAlarm,
   type EtcdCall,

@@ -3,7 +3,7 @@
  * a RangeError, which reaches the caller as `BrokenAnswer`.
  */
 import type { IMember, IPermission, IResponseHeader, IStatusResponse } from 'etcd3';
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import {
   type EtcdMember,
   type EtcdMemberStatus,

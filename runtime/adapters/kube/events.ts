@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
 import {
   type EventInput,

@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest, toBucketError } from './bucket.ts';
 import { pauseMs } from './retries.ts';

@@ -1,7 +1,7 @@
 /** Stores snapshots in an S3 bucket, allowing for the differences between S3 implementations. */
 
 import { DeleteObjectCommand, HeadObjectCommand, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { type Bucket, runRequest } from './bucket.ts';
 import { listObjects } from './list-objects.ts';

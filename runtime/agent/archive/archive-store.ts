@@ -18,9 +18,9 @@ import type { StoreLocation } from '../../core/store/location.ts';
 import { fileNameOf, keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
-import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption.ts';
-import type { SnapshotKeys } from '../snapshot-keys.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption/encryption.ts';
+import type { SnapshotKeys } from '../encryption/snapshot-keys.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import type { Block, LogRecord } from './records.ts';
 import { decodeSegment, encodeSegment, forEachRecordBackwards, MAX_SEGMENT_BYTES } from './segment.ts';
 

@@ -2,13 +2,14 @@
  * How etcd lays out its data in bbolt. This is not a public API, so test/contract/archive-restore.test.ts checks it
  * against every version in {@link TESTED_MINORS}.
  */
-import { plainText } from '../../../api/plain-text.ts';
+
 import { minorOf } from '../../../api/upgrade-path.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import { encodeVarint } from '../../adapters/etcd/key-values.ts';
 import type { Entry } from '../bbolt/format.ts';
 import type { BoltReader } from '../bbolt/reader.ts';
-import { Unrestorable } from '../unrestorable.ts';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { crc32c } from './crc32c.ts';
 import { readUint64, writeUint64 } from './records.ts';
 

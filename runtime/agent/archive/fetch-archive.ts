@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { appendFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ArchiveTarget } from '../../../api/archive.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { ArchiveTarget } from '../../../api/backup/archive.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type ArchiveObject, findFinalRevision, isSegment } from '../../core/archive/layout.ts';
 import {
   type Chain,
@@ -26,12 +26,12 @@ import { storeOf } from '../../core/store/stores.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
 import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
-import { sync } from '../copy-data.ts';
-import { clearWork, type Fetched, type FetchRequest } from '../fetch-snapshot.ts';
+import type { SnapshotKeys } from '../encryption/snapshot-keys.ts';
+import { sync } from '../files/copy-data.ts';
+import type { SavedSnapshot } from '../files/save-snapshot.ts';
 import { ignoreAccessDenied, readBackups } from '../histories/read-backups.ts';
-import type { SavedSnapshot } from '../save-snapshot.ts';
-import type { SnapshotKeys } from '../snapshot-keys.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { clearWork, type Fetched, type FetchRequest } from '../restore/fetch-snapshot.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { ArchiveStore, type Listing, listClusterIDs, ObjectUnusable } from './archive-store.ts';
 import { computeHashKv } from './etcd-schema.ts';
 import { fold } from './fold.ts';

@@ -10,7 +10,7 @@ import type { Instant } from '../../core/cluster/fact.ts';
 import type { Entry } from '../bbolt/format.ts';
 import type { BoltReader } from '../bbolt/reader.ts';
 import { type BoltWriter, byDescendingKey } from '../bbolt/writer.ts';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
 import { type ArchiveStore, isUnreadable, ObjectUnusable } from './archive-store.ts';
 import {
   BUCKETS,

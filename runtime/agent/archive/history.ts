@@ -1,5 +1,5 @@
 /** `agent history`: lists the archived revisions that changed keys under a prefix. */
-import type { History, HistoryEntry, HistoryQuery } from '../../../api/archive.ts';
+import type { History, HistoryEntry, HistoryQuery } from '../../../api/backup/archive.ts';
 import { forEachEventBackwards, type KeyEvent } from '../../adapters/etcd/key-values.ts';
 import { inLogOrder, isSegment } from '../../core/archive/layout.ts';
 import {
@@ -11,9 +11,9 @@ import {
   withoutReplaced,
 } from '../../core/archive/windows.ts';
 import { HISTORY_REQUEST_ENV, type HistoryRequest } from '../../core/store/archive.ts';
+import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { openStore } from '../open-store.ts';
 import { readRequest } from '../read-request.ts';
-import { loadKeysFor } from '../snapshot-keys.ts';
 import { ArchiveStore, isUnreadable } from './archive-store.ts';
 import type { RevisionRecord } from './records.ts';
 

@@ -5,9 +5,9 @@ import type { Base } from '../../core/archive/layout.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { BoltReader } from '../bbolt/reader.ts';
-import { fetchSnapshot } from '../fetch-snapshot.ts';
-import { Unrestorable } from '../unrestorable.ts';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
+import { fetchSnapshot } from '../restore/fetch-snapshot.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { type ArchiveStore, ObjectUnusable } from './archive-store.ts';
 import { assertTested } from './etcd-schema.ts';
 

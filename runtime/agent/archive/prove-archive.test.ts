@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { manifestKey, manifestText, parseManifest, type SnapshotManifest } from '../../core/store/manifest.ts';
-import { fetchProof } from '../prove-snapshot.ts';
+import { fetchProof } from '../restore/prove-snapshot.ts';
 import { openArchiveFixture, revisionRecord, writeDatabase } from './archive.fixture.ts';
 import { proveArchive } from './prove-archive.ts';
 

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { MAX_REPORTED } from '../../../api/archive.ts';
+import { MAX_REPORTED } from '../../../api/backup/archive.ts';
 import { type ArchiveObject, isSegment } from '../../core/archive/layout.ts';
 import {
   describeMissing,
@@ -20,8 +20,8 @@ import {
 } from '../../core/archive/windows.ts';
 import type { ArchiveProofReport, ArchiveProofRequest } from '../../core/store/archive.ts';
 import { BoltReader } from '../bbolt/reader.ts';
-import { readManifest } from '../take-snapshot.ts';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
+import { readManifest } from '../snapshot/take-snapshot.ts';
 import { type ArchiveStore, isUnreadable, ObjectUnusable } from './archive-store.ts';
 import { isTombstone, readRevisions } from './etcd-schema.ts';
 import { scanChain, scanDatabase, type VisitRow } from './fold.ts';

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Segment } from '../../core/archive/layout.ts';
 import type { RevisionRange } from '../../core/archive/windows.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { type ArchiveStore, isUnreadable } from './archive-store.ts';
 import type { LogRecord, RevisionRecord } from './records.ts';
 

@@ -4,7 +4,7 @@
  */
 import { type Chain, describePosition, formatTime, type Position } from '../../core/archive/windows.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import type { ArchiveStore } from './archive-store.ts';
 import type { LogRecord } from './records.ts';
 

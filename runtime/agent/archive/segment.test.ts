@@ -6,7 +6,7 @@ import { assertRejectsCleanly, mutationsOf } from '../../../test/mutations.ts';
 import { fc } from '../../../test/property.ts';
 import { forEachEventBackwards } from '../../adapters/etcd/key-values.ts';
 import { splitByRevision } from '../../adapters/etcd/watch-client.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { mark, openArchiveFixture, randomKeys, revisionRecord, toBlock } from './archive.fixture.ts';
 import { type Block, compressBlock, decompressBlock, type LogRecord } from './records.ts';
 import { decodeSegment, encodeSegment, forEachRecordBackwards } from './segment.ts';

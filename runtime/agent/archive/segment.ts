@@ -1,8 +1,8 @@
 /** The file format of a segment, before encryption; see docs/reference/archive-format.md. */
 import { hash } from 'node:crypto';
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { RevisionRange } from '../../core/archive/windows.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { type Block, type LogRecord, MAX_BLOCK_BYTES, readRecords } from './records.ts';
 
 const FORMAT = 'etcd-operator.cozystack.io/archive/v';

@@ -3,14 +3,14 @@
  * revisions and merely overlap, whereas that of a copy is kept out by the {@link Claim}.
  */
 
-import { MAX_REPORTED } from '../../../api/archive.ts';
+import { MAX_REPORTED } from '../../../api/backup/archive.ts';
 import { lastRevision } from '../../core/archive/layout.ts';
 import { findHead, findWindows, formatTime, toArchiveWindow } from '../../core/archive/windows.ts';
 import type { ArchiverReport, ArchiverRequest } from '../../core/store/archive.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
 import { ArchiveStore } from '../archive/archive-store.ts';
-import type { SnapshotKeys } from '../snapshot-keys.ts';
+import type { SnapshotKeys } from '../encryption/snapshot-keys.ts';
 import { createBaseTask } from './bases.ts';
 import { Catalog } from './catalog.ts';
 import { Claim, RENEW_MS } from './claim.ts';

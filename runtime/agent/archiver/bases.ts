@@ -8,7 +8,7 @@ import { findHead } from '../../core/archive/windows.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { EtcdWatchClient } from '../../ports/etcd-watch.ts';
 import { assertTested } from '../archive/etcd-schema.ts';
-import { storeSnapshot } from '../take-snapshot.ts';
+import { storeSnapshot } from '../snapshot/take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 import { firstSuccess } from './members.ts';
 

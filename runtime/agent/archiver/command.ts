@@ -3,10 +3,10 @@ import { createServer } from 'node:http';
 import { createWatchClient } from '../../adapters/etcd/watch-client.ts';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { ARCHIVER_REQUEST_ENV, type ArchiverRequest } from '../../core/store/archive.ts';
+import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
 import { readRequest } from '../read-request.ts';
-import { loadKeysFor } from '../snapshot-keys.ts';
 import { startArchiver } from './archiver.ts';
 import type { Log } from './context.ts';
 

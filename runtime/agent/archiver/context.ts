@@ -1,5 +1,5 @@
 /** What the archiver's tasks share, and the loop that runs each of them. */
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { ArchiverProblem, ArchiverRequest } from '../../core/store/archive.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';
 import type { Catalog } from './catalog.ts';

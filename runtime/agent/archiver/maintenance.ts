@@ -9,7 +9,7 @@ import { ArchiveStore, isUnreadable, listClusterIDs, ObjectUnusable } from '../a
 import { BLOCK_BYTES, type Block, compressBlock, decompressBlock } from '../archive/records.ts';
 import { findDifference } from '../archive/repeated-revisions.ts';
 import { lineageKey } from '../histories/lineage-file.ts';
-import { readManifest } from '../take-snapshot.ts';
+import { readManifest } from '../snapshot/take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 
 type Context = Omit<ArchiverContext, 'members' | 'problems' | 'batching'>;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { assertRejectsCleanly, mutationsOf } from '../../../test/mutations.ts';
 import { fc } from '../../../test/property.ts';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
 import { type Entry, PAGE, PAGE_TYPE } from './format.ts';
 import { BoltReader, type Order } from './reader.ts';
 import { BoltWriter } from './writer.ts';

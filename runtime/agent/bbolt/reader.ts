@@ -5,7 +5,7 @@
  * Reads are synchronous, because a trip to the thread pool for each page would take longer than the rest of a restore.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { DatabaseDamaged } from '../verified-database.ts';
+import { DatabaseDamaged } from '../files/verified-database.ts';
 import {
   BUCKET_FLAG,
   BUCKET_HEADER_BYTES,

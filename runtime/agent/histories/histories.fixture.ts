@@ -23,7 +23,7 @@ import { Claim } from '../archiver/claim.ts';
 import { createHeartbeatTask } from '../archiver/heartbeat.ts';
 import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
-import { fetchSnapshot } from '../fetch-snapshot.ts';
+import { fetchSnapshot } from '../restore/fetch-snapshot.ts';
 import { surveyHistories } from './record-lineage.ts';
 import { search } from './search.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fc } from '../../../test/property.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
-import { Unrestorable } from '../unrestorable.ts';
+import { Unrestorable } from '../restore/unrestorable.ts';
 import { type Cluster, type Destination, openDestination, type Row, revisionOf } from './histories.fixture.ts';
 
 const ORDINARY = ['write', 'write', 'write', 'flush', 'base', 'snapshot', 'restore', 'pause', 'disaster'] as const;

@@ -1,5 +1,5 @@
 /** Reads what a backup destination holds under one cluster's name. Any doubt about the store is an error. */
-import type { StoredBackups, StoredHistory } from '../../../api/histories.ts';
+import type { StoredBackups, StoredHistory } from '../../../api/backup/histories.ts';
 import { inLogOrder, isBase } from '../../core/archive/layout.ts';
 import { type FoundSnapshot, summarizeHistory } from '../../core/histories/summary.ts';
 import { BACKUPS_REQUEST_ENV, type BackupsRequest } from '../../core/store/archive.ts';

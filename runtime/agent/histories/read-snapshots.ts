@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { keyOfManifest, ManifestUnreadable, type SnapshotManifest } from '../../core/store/manifest.ts';
 import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
-import { readManifest } from '../take-snapshot.ts';
+import { readManifest } from '../snapshot/take-snapshot.ts';
 
 export type ListedSnapshot = {
   readonly key: string;

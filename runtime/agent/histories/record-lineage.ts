@@ -1,6 +1,7 @@
 /** Keeps the record of a running cluster's history up to date. The archiver and scheduled snapshots both do this. */
-import { equalJson } from '../../../api/equal-json.ts';
-import type { StoredBackups, StoredHistory } from '../../../api/histories.ts';
+
+import type { StoredBackups, StoredHistory } from '../../../api/backup/histories.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { extendLineage, findOtherHistory, type Lineage } from '../../core/histories/lineage.ts';
 import type { ArchiverRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';

@@ -4,8 +4,8 @@ import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { StoredHistory } from '../../../api/histories.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { StoredHistory } from '../../../api/backup/histories.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { SILENCE_MS } from '../../core/archive/layout.ts';
 import { findTips } from '../../core/histories/lineage.ts';
 import { MAX_PARENTS, SEARCH_REQUEST_ENV, type SearchReport, type SearchRequest } from '../../core/histories/search.ts';
@@ -15,11 +15,11 @@ import type { SnapshotStore, StoredObject } from '../../ports/snapshot-store.ts'
 import { collect, rootOf } from '../archive/archive-store.ts';
 import { BUCKETS } from '../archive/etcd-schema.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
-import { encryptStream } from '../encryption.ts';
-import { loadSourceKeys } from '../fetch-snapshot.ts';
+import { encryptStream } from '../encryption/encryption.ts';
+import type { SnapshotKeys } from '../encryption/snapshot-keys.ts';
 import { openStore } from '../open-store.ts';
 import { readRequest } from '../read-request.ts';
-import type { SnapshotKeys } from '../snapshot-keys.ts';
+import { loadSourceKeys } from '../restore/fetch-snapshot.ts';
 import { type ReadBackups, readBackups } from './read-backups.ts';
 
 export type SearchTools = {

@@ -3,7 +3,7 @@
  */
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import {
   formerPasswords,

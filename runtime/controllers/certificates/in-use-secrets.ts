@@ -6,7 +6,7 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type InUse, inUseSecret, isVolumeOwner, rootSecretOwners } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { KubeError, resources } from '../../ports/kube.ts';

@@ -4,7 +4,7 @@
  */
 
 import { PORTS, peerHost } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
 import type { ControllerContext } from '../context.ts';

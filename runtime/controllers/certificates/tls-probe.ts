@@ -2,7 +2,7 @@
  * Verifies that members accept new TLS connections. etcd reloads its certificate on every handshake, so the
  * controller's existing connection can keep working while every new client is rejected.
  */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import type { TlsCheck } from '../context.ts';
 

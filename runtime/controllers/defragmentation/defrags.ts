@@ -7,8 +7,8 @@ import { nextDefrag } from '../../core/defragmentation/run.ts';
 import { dueAt, isFinished, waitingStatus } from '../../core/defragmentation/waiting.ts';
 import { isKubeError } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { observedDefrag, observedDefrags } from '../observe/defrags.ts';
 import { originalOf, recordOrigin } from '../origin.ts';
+import { observedDefrag, observedDefrags } from './observe.ts';
 import { defragKind, writeDefrag } from './status.ts';
 
 const RETRY_MS = 200;

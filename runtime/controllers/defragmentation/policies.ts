@@ -2,8 +2,8 @@
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type PolicyObserved, planPolicy, splitTimeZone } from '../../core/defragmentation/policy.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';

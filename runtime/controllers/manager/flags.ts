@@ -1,9 +1,9 @@
 /** The controller's command-line flags. */
 
 import { Command, InvalidArgumentError } from 'commander';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { proxyUrlProblem } from '../../../api/proxy-url.ts';
+import { proxyUrlProblem } from '../../../api/backup/proxy-url.ts';
 import { MAX_SHARDS } from '../../../api/shards.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { DEFAULT_INSTALLATION } from '../../core/store/installation.ts';
 import { DEFAULT_NO_PROXY, type StoreProxy } from '../../core/store/proxy.ts';
 

@@ -5,7 +5,7 @@
 
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE_VOTER } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
 import { hasPodOrVolume } from '../../core/pods/member-predicates.ts';

@@ -1,7 +1,7 @@
 /** Executes membership changes: records the operation, calls etcd, and cleans up after a removed member. */
 import { randomUUID } from 'node:crypto';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
 import type { BeginOperation, StepOf } from '../../core/cluster/steps.ts';
 import { type EndOperation, emptiedStatus, isEmptied, observedAfterEnd } from '../../core/members/end-operation.ts';

@@ -1,6 +1,6 @@
 /** Starts members, and restarts them on the same volume by deleting their Pods. */
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
 import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';

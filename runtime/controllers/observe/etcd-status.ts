@@ -3,7 +3,7 @@
  * member's client port does not respond, its revision may still be available from the metrics port.
  */
 import { addressURL, PORTS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
 import { isBehind, NO_ENTRIES } from '../../core/members/commit-entry.ts';

@@ -7,7 +7,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedNode, ObservedVolumeNode } from '../../core/cluster/observed.ts';
 import { TOPOLOGY_KEYS } from '../../core/placement/domains.ts';

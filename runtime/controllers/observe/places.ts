@@ -1,6 +1,6 @@
 /** Finds the nodes on which a cluster's members may run, without scanning all nodes in every reconcile. */
 import type { Node, PodSpec } from 'kubernetes-types/core/v1.js';
-import { equalJson } from '../../../api/equal-json.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import type { Place } from '../../core/cluster/observed.ts';
 import { isSchedulable, mayRunOn } from '../../core/pods/scheduling.ts';
 import type { Caches } from '../context.ts';

@@ -1,7 +1,7 @@
 /** Observes a seed Pod's progress and whatever is blocking it. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod, ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';

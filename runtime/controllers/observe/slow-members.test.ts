@@ -7,7 +7,7 @@ import { sleep } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { observe } from './observe.ts';
+import { observe } from '../observe-cluster.ts';
 
 const podOf = (n: number): Stored<Pod> => ({
   metadata: {

@@ -5,9 +5,9 @@
  * therefore counts only periodically and after a policy has changed, and writes only counts that differ.
  */
 
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import type { WatchCache } from '../../adapters/kube/watch-cache.ts';
 import { countClusters, EVALUATION_GRACE_MS, isMinorChange, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, sleep } from '../../ports/clock.ts';

@@ -1,10 +1,11 @@
 /** Rolls the changes of EtcdPolicies out to existing clusters in waves. One process does this for all shards. */
-import { equalJson } from '../../../api/equal-json.ts';
+
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { formatPolicyWaves, type PolicyWaves, readPolicyWaves } from '../../../api/policy-wave.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import type { WatchCache } from '../../adapters/kube/watch-cache.ts';
 import { changesExisting, type PassingSince, planWave } from '../../core/policies/waves.ts';
 import { sleep } from '../../ports/clock.ts';

@@ -1,7 +1,7 @@
 /** Executes the steps of a recovery from quorum loss. */
 import { randomUUID } from 'node:crypto';
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { replacedIncarnation } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Step, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { maxRevision } from '../../core/restore/in-place.ts';

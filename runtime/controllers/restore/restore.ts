@@ -1,7 +1,7 @@
 /** Executes the steps that bootstrap a new cluster from a snapshot. */
 
 import { randomUUID } from 'node:crypto';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { bootstrapSource } from '../../core/restore/seeding.ts';

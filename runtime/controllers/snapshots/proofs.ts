@@ -2,13 +2,13 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { archiveDirectory, isSameArchive } from '../../core/archiver/settings.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
-import { archiveDirectory, isSameArchive } from '../../core/snapshots/archive-settings.ts';
 import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
 import {
   blockedProofStatus,

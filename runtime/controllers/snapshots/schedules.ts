@@ -1,25 +1,25 @@
 /** Reconciles EtcdSnapshotSchedules. */
 
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
   EtcdSnapshotSchedule,
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { suspendField } from '../../core/archiver/settings.ts';
+import { describeNewGaps } from '../../core/archiver/status.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
-import { suspendField } from '../../core/snapshots/archive-settings.ts';
-import { describeNewGaps } from '../../core/snapshots/archive-status.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type ArchiveContext, type ReconciledArchive, reconcileArchive } from '../archiver/archives.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { originalOf } from '../origin.ts';
 import { patchStatus } from '../status-patch.ts';
-import { type ArchiveContext, type ReconciledArchive, reconcileArchive } from './archives.ts';
 import { proofRequest } from './proofs.ts';
 import { snapshotKind } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';

@@ -4,11 +4,11 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { readOtherHistory } from '../../core/archiver/reports.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import { ancestryOf } from '../../core/histories/ancestry.ts';
-import { readOtherHistory } from '../../core/snapshots/archive-reports.ts';
 import { recordedResult } from '../../core/snapshots/recorded-result.ts';
 import {
   AGENT_PORT,

@@ -1,5 +1,5 @@
 /** Records each write to the API server or etcd as a span. A span holds the request's target, never its payload. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { apiVersionOf, type Kube, KubeError, type Ref, type Resource } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes } from '../../ports/tracing.ts';

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Decision } from '../../core/plan.ts';
 import {
   type Change,

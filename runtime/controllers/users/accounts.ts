@@ -17,8 +17,8 @@ import {
   type WantedAccount,
 } from '../../core/users/account.ts';
 import { type EtcdCall, EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
+import { servingVoters } from '../certificates/observed-auth.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
-import { servingVoters } from '../observe/passwords.ts';
 
 export type KnownAccounts = {
   readonly clusterID: string;

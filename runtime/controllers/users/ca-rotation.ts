@@ -1,6 +1,6 @@
 /** Tells a CA rotation whether it must still wait for the Secrets of the cluster's EtcdUsers. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { clientsMs, pendingCaSwitches } from '../../core/certificates/ca-change.ts';
 import type { Observed, ObservedUserSecrets } from '../../core/cluster/observed.ts';
 import { type ObservedCA, trustBundle } from '../../core/cluster/trust.ts';

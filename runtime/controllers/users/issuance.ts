@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { sortedJson } from '../../../api/sorted-json.ts';
+import { sortedJson } from '../../../api/util/sorted-json.ts';
 import { startWatchCache, type WatchCache } from '../../adapters/kube/watch-cache.ts';
 import type { WatchIncident } from '../../adapters/kube/watch-loop.ts';
 import { clusterOwners } from '../../core/certificates/in-use-secret.ts';

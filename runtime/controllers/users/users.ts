@@ -3,8 +3,8 @@
  * fraction of a second and then starts again, so that a new EtcdUser never waits for a backlog.
  */
 import { clientAddress } from '../../../api/names.ts';
-import { sortedJson } from '../../../api/sorted-json.ts';
 import { etcdUserName, type NamespacedName, userSecretName } from '../../../api/users.ts';
+import { sortedJson } from '../../../api/util/sorted-json.ts';
 import { known, knownOr } from '../../core/cluster/fact.ts';
 import { isRead, NO_ACCOUNT, nextAccountStep } from '../../core/users/account.ts';
 import { type Admission, admitUsers, nameOfUser, type User } from '../../core/users/admission.ts';

@@ -1,5 +1,5 @@
 /** Derives from the objects of one cluster ID what can be restored, and which objects a restore needs. */
-import type { ArchiveWindow } from '../../../api/archive.ts';
+import type { ArchiveWindow } from '../../../api/backup/archive.ts';
 import type { Instant } from '../cluster/fact.ts';
 import {
   type ArchiveObject,

@@ -6,11 +6,11 @@
 import { LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes, hasLostData } from '../pods/member-predicates.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
 const MAX_LISTED_NAMES = 3;

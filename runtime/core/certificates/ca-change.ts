@@ -13,7 +13,6 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import type { InUsePurpose } from '../../../api/names.ts';
 import { known } from '../cluster/fact.ts';
 import type { ObservedPod, ObservedUserSecrets } from '../cluster/observed.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import {
@@ -30,6 +29,7 @@ import {
   trustBundle,
   trustedCAs,
 } from '../cluster/trust.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 export const PURPOSES = {

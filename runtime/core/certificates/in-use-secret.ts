@@ -3,7 +3,7 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseSecretName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 
 export type InUse = {

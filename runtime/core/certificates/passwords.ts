@@ -6,8 +6,6 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedAuth } from '../cluster/observed.ts';
-import { isAdopted } from '../cluster/old-members.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import {
   type ClusterState,
@@ -21,6 +19,8 @@ import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
+import { isAdopted } from '../takeover/state/old-members.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 
 /** Whether members serve plaintext, in which case the controller sends no password. */
 const isWithoutTls = (s: ClusterState): boolean =>

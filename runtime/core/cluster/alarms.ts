@@ -2,10 +2,10 @@
 
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
-import { quantityToNumber } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
+import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import type { ObservedMember, ObservedPod } from './observed.ts';
-import { oldMemberStatuses } from './old-members.ts';
 import type { ClusterState, Slot } from './state.ts';
 
 /**

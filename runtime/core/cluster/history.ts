@@ -3,8 +3,9 @@
  * revisions would mistake a few large keys beside a frequent heartbeat for history. The estimate therefore adds up the
  * growth that was observed while writes replaced or deleted keys instead of adding them.
  */
-import { formatBytes } from '../../../api/bytes.ts';
+
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { spaceOf, volumeBytes } from './alarms.ts';
 import type { Instant } from './fact.ts';
 import type { History, HistorySample } from './observed.ts';

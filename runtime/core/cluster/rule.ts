@@ -1,7 +1,7 @@
 /** The type of a planner rule, and helpers that all rules share. */
 import type { ConditionDetails } from '../../../api/conditions.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ClusterState, Slot } from './state.ts';
 import type { ObjectName, Step } from './steps.ts';
 

@@ -4,8 +4,8 @@
  */
 import { hasPeerURL, parseOrdinal } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
+import { listedOldMembers } from '../takeover/state/old-members.ts';
 import type { Observed } from './observed.ts';
-import { listedOldMembers } from './old-members.ts';
 import type { ClusterState } from './state.ts';
 
 export const findUnknownMembers = (s: ClusterState): readonly EtcdMember[] => {

@@ -1,5 +1,5 @@
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
-import { canonicalQuantity } from '../../../api/quantity.ts';
+import { canonicalQuantity } from '../../../api/util/quantity.ts';
 
 /**
  * Records the class and size that a volume is created with. They cannot be read back from the PersistentVolumeClaim,

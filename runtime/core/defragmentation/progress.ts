@@ -1,8 +1,8 @@
 /** Computes the status of an EtcdDefrag from the outcome for each member. */
 
-import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';

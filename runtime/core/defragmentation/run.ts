@@ -3,8 +3,8 @@
  * run survives a controller restart.
  */
 
-import { formatBytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';

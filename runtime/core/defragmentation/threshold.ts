@@ -2,7 +2,7 @@
  * Decides whether a member has enough reclaimable space to justify a defragmentation, during which it does not respond.
  */
 import type { EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
-import { quantityToNumber } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { Space } from '../cluster/alarms.ts';
 
 const FREE_SPACE_ABOVE = '200Mi';

@@ -1,8 +1,8 @@
 /** Deletes clusters and members, and keeps the Pods and volumes that must outlive them. */
 
-import { parseAgeMs } from '../../../api/age.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
+import { parseAgeMs } from '../../../api/util/age.ts';
 import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';

@@ -1,6 +1,6 @@
 /** Derives from an EtcdQuorum's status where the cluster's data comes from. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Ancestry } from '../store/archive.ts';
 
 export const ancestryOf = (status: EtcdQuorumStatus = {}): Ancestry => {

@@ -3,7 +3,7 @@
  * acknowledged write. The controller blocks writes in etcd, the archiver sees that and records the final revision, and
  * only then do the members stop. The block is stored with the data, and is lifted once the archive is open again.
  */
-import type { ArchiveStatus } from '../../../api/archive.ts';
+import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
 import { pause } from '../members/restart.ts';

@@ -2,7 +2,7 @@
  * Relates the histories in a backup destination to each other. Every restore or recovery starts a new history, which
  * names those that it replaces. A history that nothing replaces is a tip, and several tips are a fork.
  */
-import type { Parent, StoredBackups, StoredHistory, StoredSnapshot } from '../../../api/histories.ts';
+import type { Parent, StoredBackups, StoredHistory, StoredSnapshot } from '../../../api/backup/histories.ts';
 import type { Ancestry } from '../store/archive.ts';
 
 const isReplacedBy = (old: StoredHistory, other: StoredHistory): boolean => {

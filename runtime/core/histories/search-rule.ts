@@ -2,9 +2,10 @@
  * Holds the bootstrap back until the backup destination has been read, so that a cluster that has lost its volumes
  * neither starts empty nor from older data than the destination has.
  */
-import { fingerprint } from '../../../api/fingerprint.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+
 import type { Reason } from '../../../api/reasons.ts';
+import { fingerprint } from '../../../api/util/fingerprint.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { formCluster } from '../bootstrap/rules.ts';
 import type { ObservedSearchPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';

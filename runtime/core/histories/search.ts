@@ -5,8 +5,8 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { ANNOTATIONS, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { plainText } from '../../../api/plain-text.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';

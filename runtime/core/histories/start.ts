@@ -1,6 +1,7 @@
 /** Decides what a cluster without volumes starts from, given what its backup destination holds. */
+
+import type { StoredBackups, StoredHistory } from '../../../api/backup/histories.ts';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import type { StoredBackups, StoredHistory } from '../../../api/histories.ts';
 import { maxRevision } from '../restore/in-place.ts';
 import { describeHistories, findHistoryOfSource, findNewest, findTips, type Newest } from './lineage.ts';
 

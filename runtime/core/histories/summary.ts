@@ -1,6 +1,6 @@
 /** Summarizes the objects that a backup destination holds for one cluster ID. */
-import type { StoredHistory, StoredSnapshot } from '../../../api/histories.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import type { StoredHistory, StoredSnapshot } from '../../../api/backup/histories.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type ArchiveObject, findFinalRevision, firstRevision, lastRevision, type Marker } from '../archive/layout.ts';
 import { findHead, findWindows, formatTime, toArchiveWindow } from '../archive/windows.ts';
 import type { Instant } from '../cluster/fact.ts';

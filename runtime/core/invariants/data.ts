@@ -2,10 +2,10 @@
 
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { healthyOldMember, isHealthy } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
+import { healthyOldMember, isHealthy } from '../takeover/state/old-members.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
 export const verifiedBeforeServing: Invariant = {

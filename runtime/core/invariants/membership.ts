@@ -1,9 +1,9 @@
 /** Invariants for changing etcd's member list and for stopping a member. */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { hasOldMembers, isHealthy, isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
 import type { BeginOperation } from '../cluster/steps.ts';
+import { hasOldMembers, isHealthy, isPaused } from '../takeover/state/old-members.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
 
 const listedMembers = (s: ClusterState): readonly EtcdMember[] =>

@@ -1,8 +1,8 @@
 /** Invariants for taking over an existing cluster. */
 
-import { isHealthy, listedOldMembers, mayOldMembersRun, oldMemberPod } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { findUnknownMembers } from '../cluster/unknown-members.ts';
+import { isHealthy, listedOldMembers, mayOldMembersRun, oldMemberPod } from '../takeover/state/old-members.ts';
 import { allPods, forSteps, type Invariant, MEMBER_LIST_UNKNOWN, stillExist } from './invariant.ts';
 
 const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec.takeover?.clusterID;

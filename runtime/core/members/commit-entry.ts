@@ -4,9 +4,9 @@
  */
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod, WrittenEntries } from '../cluster/observed.ts';
-import { healthyOldMember, listedOldMembers } from '../cluster/old-members.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, isHealthyVoter, isLeader } from '../cluster/state.ts';
+import { healthyOldMember, listedOldMembers } from '../takeover/state/old-members.ts';
 
 /** A member rejects writes when its applied index trails the committed index by more than this. */
 const MAX_APPLY_GAP = 5_000n;

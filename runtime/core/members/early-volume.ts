@@ -5,12 +5,12 @@
  */
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedEarlyVolume } from '../cluster/observed.ts';
-import { desiredSize } from '../cluster/old-members.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
 import { freeSlot } from '../pods/member-predicates.ts';
+import { desiredSize } from '../takeover/state/old-members.ts';
 
 /** The scheduler briefly reports a Pod as unschedulable even after its volume was bound. */
 const UNSCHEDULABLE_MS = 30_000;

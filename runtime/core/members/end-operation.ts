@@ -4,7 +4,7 @@
  */
 
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Observed, ObservedMember } from '../cluster/observed.ts';
 import type { StepOf } from '../cluster/steps.ts';
 

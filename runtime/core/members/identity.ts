@@ -7,11 +7,11 @@ import { incarnationName } from '../../../api/names.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
+import { hasWrongData } from '../hash-check/hash-verdicts.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
 import { coldStartConfig, isLocked, lockConfigText, nextConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
-import { hasWrongData } from '../repair/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 
 /** Removes a Pod from the client Service when its etcd restarts, until its identity is verified again. */

@@ -1,11 +1,11 @@
 /** Drives the membership change that is recorded in the EtcdQuorum until it completes or is abandoned. */
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
-import { desiredSize, healthyOldMember, listedOldMembers } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { activeSurge, withoutStandIn } from '../cluster/surge.ts';
+import { hasSuspectLeader } from '../hash-check/hash-verdicts.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import {
   checkMemberSpecs,
@@ -27,14 +27,14 @@ import {
 import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
 import { divergedVoters, hasCorruptAlarm } from '../repair/corrupt.ts';
 import { damagedVoters, damageOf, isDamagedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
-import { hasSuspectLeader } from '../repair/hash-verdicts.ts';
 import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
+import { continueOldMemberRemoval } from '../takeover/remove-members.ts';
+import { desiredSize, healthyOldMember, listedOldMembers } from '../takeover/state/old-members.ts';
 import { awaitsEntry } from './commit-entry.ts';
 import { lowerBudget } from './disruption-budget.ts';
 import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts';
 import { endOperation } from './end-operation.ts';
 import { lockConfig, openToClients, pendingConfig } from './identity.ts';
-import { continueOldMemberRemoval } from './old-members.ts';
 import { continueOrphanRemoval } from './orphans.ts';
 import { recreatePods } from './restart.ts';
 import { canUseStandIn, isDown, isRedundant } from './stand-in.ts';

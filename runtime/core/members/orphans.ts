@@ -1,11 +1,11 @@
 /** Removes orphans: members that etcd lists, that this operator added, and that have no Kubernetes objects left. */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { isTakeoverRolledBack } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { isTakeoverRolledBack } from '../takeover/state/old-members.ts';
 import { endOperation } from './end-operation.ts';
 
 type Verdict =

@@ -1,8 +1,7 @@
 /** Chooses the next membership change. */
 
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { pluralize } from '../../../api/pluralize.ts';
-import { desiredSize } from '../cluster/old-members.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
@@ -24,8 +23,9 @@ import {
 import { divergedVoters } from '../repair/corrupt.ts';
 import { damagedVoters } from '../repair/damaged-data.ts';
 import { votersOnLostNodes } from '../repair/lost-nodes.ts';
+import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
+import { desiredSize } from '../takeover/state/old-members.ts';
 import { nextVolume } from './early-volume.ts';
-import { waitForFirstSnapshot } from './first-snapshot.ts';
 import { isDown, leaderLast, moveMember, reportNoRoom } from './stand-in.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */

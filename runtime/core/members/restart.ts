@@ -1,12 +1,12 @@
 /** Stops and starts members without discarding their data. */
 
 import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
-import { isPaused } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped } from '../cluster/state.ts';
 import type { Placement } from '../cluster/steps.ts';
 import { coldStartConfig, nextConfig } from '../pods/member-config.ts';
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
+import { isPaused } from '../takeover/state/old-members.ts';
 import { copiedFrom } from './copied-volumes.ts';
 
 /**

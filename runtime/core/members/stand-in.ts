@@ -1,8 +1,7 @@
 /** Replaces a member that still serves only after a stand-in has joined, so that the cluster never has fewer voters. */
-import { fingerprint } from '../../../api/fingerprint.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { fingerprint } from '../../../api/util/fingerprint.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { BeginOperation, Step } from '../cluster/steps.ts';
@@ -10,6 +9,7 @@ import { activeSurge, mayRemoveFirst, type Surge, withoutStandIn } from '../clus
 import { volumeRecord } from '../cluster/volume-record.ts';
 import { betterPlaces } from '../placement/rebalance.ts';
 import { freeSlot, hasQuorumWithout } from '../pods/member-predicates.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 
 export type Move = { readonly slot: Slot; readonly purpose: Surge['purpose']; readonly why: string };
 

@@ -3,8 +3,8 @@
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
 import type { Place } from '../cluster/observed.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 import {
   canSpread,
   countIn,

@@ -4,7 +4,7 @@
  */
 import { configEntry, configuredOptions, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
 /** The minor versions for which a configuration can be rendered. */
 const ETCD_MINORS = ['3.5', '3.6', '3.7'] as const;

@@ -6,7 +6,7 @@
  * never deletes anything based on a cause alone, without confirmation from etcd's member list.
  */
 
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 
 export type ExitCause =
   | 'OutOfMemory'

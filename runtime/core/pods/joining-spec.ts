@@ -6,12 +6,12 @@ import type { NodeAffinity, NodeSelectorTerm, PodSpec } from 'kubernetes-types/c
 import type { LabelSelector, LabelSelectorRequirement } from 'kubernetes-types/meta/v1.js';
 import type { EtcdMemberSpec, EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { activeSurge, type Surge } from '../cluster/surge.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 
 /** Narrows the spread rules that select this cluster's members. Required anti-affinity always applies in full. */
 const countingOnly = ({ metadata, spec }: EtcdMemberTemplate, staying: LabelSelectorRequirement): PodSpec => {

@@ -16,9 +16,10 @@ import {
   peerURL,
   type Scheme,
 } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { peersName, type Trust } from '../cluster/trust.ts';
+import { skippedPeerChecks } from '../takeover/state/old-peers.ts';
 import {
   type EtcdConfig,
   type EtcdMinor,
@@ -30,7 +31,6 @@ import {
   lockedConfig,
 } from './etcd-config.ts';
 import { mountsGatewayCertificate } from './json-gateway.ts';
-import { skippedPeerChecks } from './old-peers.ts';
 
 export type MemberConfig = {
   readonly text: string;

@@ -19,7 +19,7 @@ import {
   PEER_TLS_VOLUME,
   ROLE_UNVERIFIED,
 } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
 import { metadataRecord } from './template-metadata.ts';

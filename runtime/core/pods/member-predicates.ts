@@ -4,15 +4,15 @@
  */
 
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { isAdopted, isHealthy, listedOldMembers, oldMemberStatuses } from '../cluster/old-members.ts';
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
 import { surgeSize } from '../cluster/surge.ts';
+import { isAdopted, isHealthy, listedOldMembers, oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { etcdMinor, optionProblems } from './etcd-config.ts';
 import type { MemberConfig } from './member-config.ts';
 

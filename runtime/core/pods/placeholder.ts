@@ -9,7 +9,7 @@ import {
   PLACEHOLDER_ROLE,
   withNameSuffix,
 } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { memberVolume, type VolumeInput } from './member-pod.ts';
 
 /** The values of the `made-early` annotation before and after the volume is assigned to a member. */

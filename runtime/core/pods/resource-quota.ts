@@ -4,7 +4,7 @@
  * request.
  */
 import type { Container, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import { compare, sum } from '../../../api/quantity.ts';
+import { compare, sum } from '../../../api/util/quantity.ts';
 
 /** The API server reports the amounts only in this text, and only for the resources that are exceeded. */
 const EXCEEDED = /exceeded quota: [^,]+, requested: (\S+), used: (\S+), limited: (\S+)/;

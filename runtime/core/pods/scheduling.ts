@@ -2,8 +2,8 @@
 import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
 /** The labels with which Kubernetes and cloud providers name a zone or region, unlike a user's `security-zone`. */
 export const isTopologyKey = (key: string): boolean =>

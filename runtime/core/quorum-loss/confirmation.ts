@@ -1,14 +1,14 @@
 /** Validates the user's confirmation (`spec.recovery`) to recover a cluster that has lost quorum. */
 
 import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors } from '../../../api/upgrade-path.ts';
-import { mayOldMembersRun } from '../cluster/old-members.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import { readSource, sourceURI, writtenSourceURI } from '../store/sources.ts';
-import { OLD_MEMBERS_FIRST } from './old-members.ts';
+import { OLD_MEMBERS_FIRST } from '../takeover/quorum-loss.ts';
+import { mayOldMembersRun } from '../takeover/state/old-members.ts';
 import { type Advice, joinAdvice, offerSnapshot, offerSurvivor } from './recovery-options.ts';
 import { eligibleSurvivors, findSnapshots, findSurvivors, type Survivor } from './survivors.ts';
 

@@ -2,14 +2,14 @@
 
 import { incarnationName } from '../../../api/names.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
+import { lostWithOldMembers, mayOldMembersHaveData } from '../takeover/quorum-loss.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
-import { lostWithOldMembers, mayOldMembersHaveData } from './old-members.ts';
 import {
   adviceForCopiedVolumes,
   adviceWithoutSnapshot,

@@ -8,8 +8,8 @@ import type {
   EtcdQuorumOperationRecovery,
   EtcdQuorumRecovered,
 } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { adviceClause } from '../../../api/password-clients.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { type SourceNoun, sourceNoun } from '../store/sources.ts';
 import { toStoreFields } from '../store/stores.ts';

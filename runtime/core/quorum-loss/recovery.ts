@@ -9,8 +9,8 @@
 
 import type { EtcdQuorumOperation } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';

@@ -1,9 +1,9 @@
 /** Determines what remains after quorum loss: responding members, backups, and the last known revision. */
 
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { recordedDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
-import { recordedDifference } from '../repair/hash-verdicts.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
 import { archivedRevisions, historyInURI, isRevision } from '../store/sources.ts';
 import { locationName } from '../store/stores.ts';

@@ -4,20 +4,20 @@
  * has identical data and its own differs. The periodic comparison leads to the same repair without an alarm.
  */
 import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
-import { desiredSize, hasOldMembers } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Replacement, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { isCrashLooping } from '../pods/crash-loop.ts';
-import { classifyLastExit } from '../pods/exit-reasons.ts';
-import { hasQuorumWithout } from '../pods/member-predicates.ts';
 import {
   currentDifference,
   disputedMembers,
   hasWrongData,
   isRejectedByUser,
   recordedDifference,
-} from './hash-verdicts.ts';
+} from '../hash-check/hash-verdicts.ts';
+import { isCrashLooping } from '../pods/crash-loop.ts';
+import { classifyLastExit } from '../pods/exit-reasons.ts';
+import { hasQuorumWithout } from '../pods/member-predicates.ts';
+import { desiredSize, hasOldMembers } from '../takeover/state/old-members.ts';
 import { holdRepair } from './repair-budget.ts';
 import { clearSpaceAlarm } from './space.ts';
 

@@ -5,14 +5,14 @@
  * alarm.
  */
 
-import { formatBytes } from '../../../api/bytes.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import { activeAlarms, hasHeadroom, isFragmented, reportedSpace, type Space, spaceOf } from '../cluster/alarms.ts';
-import { healthyOldMember, isAdopted, isHealthy } from '../cluster/old-members.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
+import { healthyOldMember, isAdopted, isHealthy } from '../takeover/state/old-members.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { holdRepair, mayRepair } from './repair-budget.ts';
 
 export type Measured = {

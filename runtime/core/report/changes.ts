@@ -7,7 +7,7 @@
  */
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';

@@ -5,12 +5,12 @@
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { isAddress, urlHost } from '../../../api/hosts.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isReplacingData } from '../certificates/passwords.ts';
 import { knownOr } from '../cluster/fact.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { covers, inUseOf, type ObservedLeaf } from '../cluster/trust.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 
 const isValidFor = ({ names, addresses = [] }: ObservedLeaf, host: string): boolean =>
   isAddress(host) ? addresses.map(urlHost).includes(urlHost(host)) : names.some((pattern) => covers(pattern, host));

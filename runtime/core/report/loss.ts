@@ -1,6 +1,6 @@
 /** Records a quorum loss: when it started, and which members and backups still have data. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Topic } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { isSameConfirmation, toRecordedConfirmation } from '../quorum-loss/confirmation.ts';

@@ -1,13 +1,13 @@
 /** Computes a member's state and its EtcdMember status. Like report.ts, it avoids unnecessary status writes. */
 
-import { formatBytes } from '../../../api/bytes.ts';
 import type { MemberDetails } from '../../../api/conditions.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import {
   activeAlarms,
   compareHashes,
@@ -20,15 +20,15 @@ import {
 import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { isAdopted, isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
+import { currentDifference, describeDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
-import { currentDifference, describeDifference } from '../repair/hash-verdicts.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
+import { isAdopted, isPaused } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned.ts';
 

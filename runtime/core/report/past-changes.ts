@@ -1,6 +1,6 @@
 /** Keeps a history of recent operations in the EtcdQuorum, because Kubernetes deletes Events after an hour. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { Decision } from '../plan.ts';
 import { recordedChange, recordedOutcome } from './changes.ts';

@@ -1,9 +1,9 @@
 /** Builds the PlacementHealthy condition. */
 import type { Reason } from '../../../api/reasons.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
-import { hasOldMembers } from '../cluster/old-members.ts';
 import { type ClusterState, isSuspended, type Slot } from '../cluster/state.ts';
 import { canSpread, criticalDomains, faultTolerance, type Level, listVoters, locate } from '../placement/domains.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 import type { StatusInput } from './status-input.ts';
 
 const lastValue = ({ quorum }: ClusterState): ConditionValue | undefined => {

@@ -5,11 +5,11 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { desiredSize, hasOldMembers, isAdopted } from '../cluster/old-members.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
 import { activeSurge } from '../cluster/surge.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
+import { desiredSize, hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 type Phase = NonNullable<EtcdQuorumStatus['phase']>;

@@ -1,20 +1,20 @@
 /** Builds the conditions of an EtcdQuorum, with one function per condition type. */
 
 import type { ProjectedConditionType } from '../../../api/conditions.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { historyWarning } from '../cluster/history.ts';
-import { hasOldMembers, isAdopted } from '../cluster/old-members.ts';
 import { isHealthyVoter, isListed, isSuspended, majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
 import { spaceExhausted } from '../repair/space.ts';
 import { SUSPENDED } from '../suspension.ts';
+import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { mayGetNewNode } from './planned.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';

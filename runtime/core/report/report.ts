@@ -5,16 +5,16 @@
  */
 
 import type { ConditionType } from '../../../api/conditions.ts';
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { currentRecord } from '../takeover/record.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';

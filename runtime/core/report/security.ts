@@ -3,9 +3,9 @@
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { knownOr } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { isAdopted } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { membersWithoutGatewayCertificate, serverAsClient } from '../pods/json-gateway.ts';
+import { isAdopted } from '../takeover/state/old-members.ts';
 import { userExposure } from '../users/exposure.ts';
 import type { Cause } from './status-input.ts';
 

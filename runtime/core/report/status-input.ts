@@ -4,13 +4,13 @@ import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { isPaused } from '../cluster/old-members.ts';
-import { statefulSetMembers } from '../cluster/old-pods.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { activeSurge, findStandIn } from '../cluster/surge.ts';
 import type { Decision } from '../plan.ts';
+import { countServing, oldMemberProblem } from '../takeover/report.ts';
+import { isPaused } from '../takeover/state/old-members.ts';
+import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { type MemberReport, memberReport } from './member-report.ts';
-import { countServing, oldMemberProblem } from './old-members.ts';
 import { phaseInService, plannedOutage } from './planned.ts';
 
 export type Cause = { readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails };

@@ -6,8 +6,8 @@
 import type { EventDetails } from '../../../api/event-details.ts';
 import { LABELS } from '../../../api/names.ts';
 import { adviceClause } from '../../../api/password-clients.ts';
-import { pluralize } from '../../../api/pluralize.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import { describeVerified, verifiedNoun } from '../restore/restore-report.ts';
 import { describePoint } from '../store/sources.ts';

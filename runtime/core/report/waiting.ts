@@ -4,22 +4,22 @@ import type { Reason } from '../../../api/reasons.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
+import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
+import { expiredInUse } from '../cluster/trust.ts';
+import { isOutdated } from '../pods/outdated.ts';
+import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
+import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
+import { oldMemberProblem } from '../takeover/report.ts';
 import {
   hasOldMembers,
   isAdopted,
   isTakeoverConfirmed,
   isTakeoverRolledBack,
   oldMemberStatuses,
-} from '../cluster/old-members.ts';
-import type { ClusterState, Slot } from '../cluster/state.ts';
-import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
-import { expiredInUse } from '../cluster/trust.ts';
-import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
-import { isOutdated } from '../pods/outdated.ts';
-import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
+} from '../takeover/state/old-members.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
-import { oldMemberProblem } from './old-members.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
 import { type Cause, EXTERNAL_DATA_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';

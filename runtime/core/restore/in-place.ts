@@ -9,9 +9,9 @@
 
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isLeader, type Listed, type Recorded, type Slot } from '../cluster/state.ts';

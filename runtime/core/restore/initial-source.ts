@@ -1,6 +1,7 @@
 /** Determines the data that a new cluster starts from: what the search of its backups found, or `spec.bootstrap`. */
-import { fingerprint } from '../../../api/fingerprint.ts';
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import { fingerprint } from '../../../api/util/fingerprint.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import type { Unbootstrapped } from '../cluster/state.ts';
 import { archiveLocation } from '../store/archive.ts';

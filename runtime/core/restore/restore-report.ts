@@ -3,12 +3,12 @@
  * planner, which records them in the EtcdQuorum.
  */
 
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { adviceClause, passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';

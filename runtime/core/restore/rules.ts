@@ -5,7 +5,7 @@
  */
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { clearAttempt, isVolumeOutdated, recordIfBootstrapped } from '../bootstrap/rules.ts';
 import type { ObservedPod } from '../cluster/observed.ts';

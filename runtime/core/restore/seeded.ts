@@ -1,8 +1,8 @@
 /** Seeds a member's volume from a survivor or a stored snapshot, and then starts the member. */
 
 import { incarnationName } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';

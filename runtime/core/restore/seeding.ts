@@ -21,8 +21,8 @@ import {
   SEED_SUFFIX,
   seedPodNameFor,
 } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { quantityToNumber } from '../../../api/quantity.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';

@@ -7,7 +7,7 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import { type HelperSource, helperPod } from '../../../api/helper-pod.ts';
 import { API_VERSION, GROUP, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
 /** Label on the Job and its Pod with the name of the EtcdSnapshot. No Service of the cluster selects it. */
 export const SNAPSHOT_LABEL = `${GROUP}/snapshot`;

@@ -4,7 +4,7 @@
  */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import type { HistoryQuery } from '../../../api/archive.ts';
+import type { HistoryQuery } from '../../../api/backup/archive.ts';
 import type {
   EtcdSnapshot,
   EtcdSnapshotDestination,
@@ -14,7 +14,7 @@ import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotsc
 import { type HelperSource, helperPod, withoutInherited } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import {
   ARCHIVER_REQUEST_ENV,

@@ -3,7 +3,7 @@
  * the largest prefixes are kept, because clients can create millions of them.
  */
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { plainText } from '../../../api/plain-text.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdKeySize } from '../../ports/etcd.ts';
 
 type Space = NonNullable<NonNullable<EtcdSnapshotStatus['proof']>['space']>;

@@ -4,11 +4,11 @@
  * accepts no new finalizers after deletion. The same finalizer then lets a continuous backup close its archive.
  */
 
-import { parseAgeMs } from '../../../api/age.ts';
 import type { EtcdMemberStorage } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { parseAgeMs } from '../../../api/util/age.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { CLOSE_TIMEOUT_MS } from '../histories/closing.ts';
 

@@ -4,15 +4,15 @@
  * recreated.
  */
 
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { readArchiveProof } from '../archiver/reports.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { ArchiveProofReport } from '../store/archive.ts';
-import { readArchiveProof } from './archive-reports.ts';
 import { describeJobFailure, type JobStep, markBlocked, type ObservedAgentJob } from './observed-job.ts';
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;

@@ -3,22 +3,22 @@
  * and passes in the scheduled times.
  */
 
-import { parseAgeMs } from '../../../api/age.ts';
-import type { ArchiveStatus } from '../../../api/archive.ts';
+import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import type { ConditionType } from '../../../api/conditions.ts';
-import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
   EtcdSnapshotScheduleSpec,
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { parseAgeMs } from '../../../api/util/age.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { describeLoss } from '../archiver/status.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
-import { describeLoss } from './archive-status.ts';
 import { blockedCause } from './observed-job.ts';
 import type { RetentionRules } from './retention.ts';
 

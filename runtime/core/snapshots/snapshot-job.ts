@@ -6,7 +6,7 @@ import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapsh
 import type { HelperSource } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { LABELS, SNAPSHOT_APP } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Ancestry } from '../store/archive.ts';
 import type { Installation } from '../store/installation.ts';

@@ -1,7 +1,7 @@
 /** Chooses the member from which a snapshot is taken. */
 import { type EtcdHashKv, type EtcdMemberStatus, MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import type { Fact } from '../cluster/fact.ts';
-import { membersAhead, type Revisions } from '../repair/revision-verdicts.ts';
+import { membersAhead, type Revisions } from '../hash-check/revision-verdicts.ts';
 
 export type Candidate = {
   /** Name of the EtcdMember. */

@@ -1,7 +1,7 @@
 /** Keeps the Pods that share a ReadWriteOnce store with an archiver on one node, because only one can attach it. */
 import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { fingerprint } from '../../../api/fingerprint.ts';
 import { LABELS } from '../../../api/names.ts';
+import { fingerprint } from '../../../api/util/fingerprint.ts';
 
 export const HOSTNAME_LABEL = 'kubernetes.io/hostname';
 

@@ -1,5 +1,5 @@
 /** The location of a continuous backup, and the requests and reports of the agent commands that work on it. */
-import type { ArchiveWindow, HistoryQuery } from '../../../api/archive.ts';
+import type { ArchiveWindow, HistoryQuery } from '../../../api/backup/archive.ts';
 import type { StoreLocation } from './location.ts';
 import { artifactDirectory } from './manifest.ts';
 import { storeOf } from './stores.ts';

@@ -1,8 +1,8 @@
 /** Types for snapshot locations, and the interface that each kind of store implements. */
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
+import type { StoreKind, Stores } from '../../../api/backup/stores.ts';
 import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
-import type { StoreKind, Stores } from '../../../api/stores.ts';
 
 /** The API fields. Their type also allows zero or several stores, which `readLocation` in `stores.ts` rejects. */
 export type StoreFields = EtcdSnapshotSpec['destination'] &

@@ -1,6 +1,6 @@
 /** Stores snapshots in a bucket on an S3-compatible server. */
 import type { EnvVar } from 'kubernetes-types/core/v1.js';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { LocationOf, Store } from './location.ts';
 
 const CA_MOUNT = '/etc/etcd-operator/store-ca';

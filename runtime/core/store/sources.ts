@@ -1,8 +1,8 @@
 /** Resolves and identifies the source of a restore or recovery: a stored snapshot, or a target in an archive. */
-import { type ArchiveStatus, type ArchiveTarget, findContinuousSchedule } from '../../../api/archive.ts';
+import { type ArchiveStatus, type ArchiveTarget, findContinuousSchedule } from '../../../api/backup/archive.ts';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { archiveLocation } from './archive.ts';
 import type { StoreFields, StoreLocation } from './location.ts';
 import { type InvalidLocation, locationName, readLocation } from './stores.ts';

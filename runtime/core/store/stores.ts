@@ -3,8 +3,9 @@
  * `scripts/store-schema.ts` and run `npm run generate`. The compiler then flags the table below and all other code that
  * must handle it.
  */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import type { StoreKind } from '../../../api/stores.ts';
+
+import type { StoreKind } from '../../../api/backup/stores.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Installation } from './installation.ts';
 import type { LocationOf, Store, StoreAccess, StoreFields, StoreLocation } from './location.ts';
 import { proxyEnv } from './proxy.ts';

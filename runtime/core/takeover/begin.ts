@@ -3,7 +3,6 @@
  * `scale` rule then adds the new members, and `removeOldMembers` removes the old ones.
  */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { hasOldMembers, isTakeoverConfirmed, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isListed, type Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
@@ -11,6 +10,7 @@ import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-member
 import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 import { checkTakeover } from './checks.ts';
+import { hasOldMembers, isTakeoverConfirmed, mayHaveOldMembers, oldService } from './state/old-members.ts';
 
 const beginTakeoverStep = (clusterID: string, oldMembers: readonly EtcdMember[]): StepOf<'BeginTakeover'> => ({
   do: 'BeginTakeover',

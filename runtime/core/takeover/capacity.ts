@@ -3,7 +3,7 @@
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
-import { quantityToNumber } from '../../../api/quantity.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ClusterState } from '../cluster/state.ts';
 

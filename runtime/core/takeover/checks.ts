@@ -6,13 +6,13 @@
 import { compareVersions, needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import type { EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
 import type { ObservedOldMember } from '../cluster/observed.ts';
-import { oldService } from '../cluster/old-members.ts';
 import type { Recorded } from '../cluster/state.ts';
 import { firstCertificateProblem } from '../cluster/trust.ts';
 import { authProblem, loginProblem, tokenProblem } from './auth.ts';
 import { capacityProblem } from './capacity.ts';
 import { operatorProblem } from './old-operators.ts';
 import { peerProblem } from './peers.ts';
+import { oldService } from './state/old-members.ts';
 import { statefulSetProblem } from './stateful-set-checks.ts';
 
 type RespondingMember = ObservedOldMember & { readonly answer: EtcdMemberStatus };

@@ -1,13 +1,13 @@
 /** Builds the record of a takeover in the EtcdQuorum's status. */
 
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { currentSpec, type TakeoverRecord, toAdoptedSpec } from '../cluster/adopted-spec.ts';
-import { isAdopted, listedOldMembers, oldMemberPod, oldMemberStatuses } from '../cluster/old-members.ts';
-import { isDown, statefulSetMembers } from '../cluster/old-pods.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type ClusterState, isSuspended } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { findUnknownMembers } from '../cluster/unknown-members.ts';
-import { snapshotSources } from '../members/first-snapshot.ts';
+import { snapshotSources } from './first-snapshot.ts';
+import { currentSpec, type TakeoverRecord, toAdoptedSpec } from './state/adopted-spec.ts';
+import { isAdopted, listedOldMembers, oldMemberPod, oldMemberStatuses } from './state/old-members.ts';
+import { isDown, statefulSetMembers } from './state/old-pods.ts';
 
 export const initialRecord = (s: ClusterState, { clusterID, oldMembers }: StepOf<'BeginTakeover'>): TakeoverRecord => {
   const { peerAutoTLS, statefulSet: name, service, snapshotFirst } = s.quorum?.spec.takeover ?? {};

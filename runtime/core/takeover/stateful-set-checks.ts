@@ -1,6 +1,6 @@
 /** The additional preflight checks for a takeover with `spec.takeover.statefulSet`. */
 import { LABELS } from '../../../api/names.ts';
-import { pluralize } from '../../../api/pluralize.ts';
+import { pluralize } from '../../../api/util/pluralize.ts';
 import type { ObservedOldMember } from '../cluster/observed.ts';
 import type { Recorded } from '../cluster/state.ts';
 

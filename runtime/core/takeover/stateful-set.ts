@@ -3,22 +3,16 @@
  * removes a member that has failed, and scales the StatefulSet down as its members leave.
  */
 import { ROLE_VOTER } from '../../../api/names.ts';
-import { healthyOldMember, isAdopted } from '../cluster/old-members.ts';
-import {
-  isDown,
-  isOutOfMemory,
-  oldStatefulSet,
-  type StatefulSetMember,
-  statefulSetMembers,
-} from '../cluster/old-pods.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Recorded } from '../cluster/state.ts';
-import { waitForFirstSnapshot } from '../members/first-snapshot.ts';
-import { beginOldMemberRemoval, isRemovalRequested } from '../members/old-members.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
 import { hasCorruptAlarm } from '../repair/corrupt.ts';
 import { DEFAULT_TIMEOUTS } from '../repair/lost-nodes.ts';
+import { waitForFirstSnapshot } from './first-snapshot.ts';
+import { beginOldMemberRemoval, isRemovalRequested } from './remove-members.ts';
+import { healthyOldMember, isAdopted } from './state/old-members.ts';
+import { isDown, isOutOfMemory, oldStatefulSet, type StatefulSetMember, statefulSetMembers } from './state/old-pods.ts';
 
 /** The StatefulSet creates its Pods without this cluster's labels, so each new Pod is verified before it gets clients. */
 export const labelOldPods: Rule<Recorded> = {

@@ -1,5 +1,5 @@
 /** Ends a surge once no member is left to replace, or when there is no room for the extra member. */
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, isListed, type Listed, type Slot } from '../cluster/state.ts';

@@ -1,10 +1,9 @@
 /** Rolls out spec changes to running members one at a time, and stops while a member is unhealthy. */
 
-import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { oldMemberStatuses } from '../cluster/old-members.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
@@ -12,6 +11,7 @@ import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
 import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
 import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
+import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 
 /**
  * Whether a member trusts different CAs than it should. etcd only reads them at startup, so the member has to restart.

@@ -1,5 +1,5 @@
 /** Expands member volumes and tracks each expansion until the volume has actually reached the new size. */
-import { compare } from '../../../api/quantity.ts';
+import { compare } from '../../../api/util/quantity.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';

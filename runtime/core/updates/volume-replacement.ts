@@ -1,7 +1,8 @@
 /** Finds the volumes that `storage.replaceVolumes` applies to, and checks that the data fits on their successors. */
-import { formatBytes } from '../../../api/bytes.ts';
+
 import { databaseLimitOfVolume, ETCD_DEFAULT_QUOTA, fitsQuota } from '../../../api/default-quota.ts';
-import { compare, quantityToNumber } from '../../../api/quantity.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { spaceOf } from '../cluster/alarms.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { withoutStandIn } from '../cluster/surge.ts';

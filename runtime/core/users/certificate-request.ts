@@ -3,10 +3,10 @@
 import type { Condition, ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import type { EtcdQuorumTlsClient } from '../../../api/generated/etcdquorum.gen.ts';
 import { clientServiceName, clusterLabels, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { plainText } from '../../../api/plain-text.ts';
 import { privateKeySpec } from '../../../api/private-key.ts';
-import { sortedJson } from '../../../api/sorted-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
+import { sortedJson } from '../../../api/util/sorted-json.ts';
 import { clusterOwners, type InUse } from '../certificates/in-use-secret.ts';
 
 /** The parts of a cert-manager.io/v1 Certificate that the controller uses. */

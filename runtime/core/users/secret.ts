@@ -1,8 +1,8 @@
 /** Builds the Secret that is delivered for an EtcdUser, and reads the Secrets that hold its password. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import { etcdUserName, USER_SECRET_TYPE } from '../../../api/users.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
 import { MAX_NEW_PASSWORD_BYTES } from '../certificates/in-use-secret.ts';

@@ -1,8 +1,8 @@
 /** Builds the status of an EtcdUser, and decides when a change is worth a write or an Event. */
 import type { EtcdUserStatus } from '../../../api/generated/etcduser.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
-import { sortedJson } from '../../../api/sorted-json.ts';
 import { etcdUserName } from '../../../api/users.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { sortedJson } from '../../../api/util/sorted-json.ts';
 import { buildConditions, type Condition, type ConditionValue } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { type Cause, nameOfUser, type Permission, type User } from './admission.ts';

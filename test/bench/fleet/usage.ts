@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { SETTLED_SECONDS } from '../../../functions/composing/cluster-state.ts';
 import { printMeasurement } from '../print.ts';
 import { readCpuSeconds, readMemory } from '../process.ts';

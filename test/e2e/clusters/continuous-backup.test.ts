@@ -1,7 +1,7 @@
 /** Continuous backup on a ReadWriteOnce volume. test/acceptance/continuous-backup.test.ts covers S3 and disasters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { History } from '../../../api/archive.ts';
+import type { History } from '../../../api/backup/archive.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { run } from '../../../scripts/lib/command.ts';
 import { waitUntilArchived } from '../archive.ts';

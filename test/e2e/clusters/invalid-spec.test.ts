@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { condition, etcdCluster, getCluster, inMemory, ready, uidsOf, VERSION, volumesOf } from '../etcd-cluster.ts';
 import { assertSingleCluster } from '../identity.ts';
 import { allKinds, expectRejection, inNamespace, type TestNamespace } from '../namespace.ts';

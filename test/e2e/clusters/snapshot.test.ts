@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clientServiceName } from '../../../api/names.ts';
-import { readManifest } from '../../../runtime/agent/take-snapshot.ts';
+import { readManifest } from '../../../runtime/agent/snapshot/take-snapshot.ts';
 import { SCHEDULE_LABEL } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import { ensureBucket } from '../bucket.ts';
 import { put } from '../client.ts';

@@ -1,6 +1,6 @@
 /** Performs scheduled actions concurrently, and reports what became of each. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { omitUndefined } from '../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { eventually, notYet } from '../../e2e/eventually.ts';
 import type { Injection, Prepare } from './actions.ts';
 import { now } from './journal.ts';

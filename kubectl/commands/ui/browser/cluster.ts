@@ -1,9 +1,9 @@
 /** One cluster's page: its state and the suggested actions first, then the details. */
 
 import { html, nothing, type TemplateResult } from 'lit-html';
-import { formatBytes } from '../../../../api/bytes.ts';
-import { pluralize } from '../../../../api/pluralize.ts';
 import { etcdUserName } from '../../../../api/users.ts';
+import { formatBytes } from '../../../../api/util/bytes.ts';
+import { pluralize } from '../../../../api/util/pluralize.ts';
 import { WATCH_PURPOSE } from '../../../advice/actions.ts';
 import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';

@@ -1,6 +1,6 @@
 /** The database section: current size, quota and volume, size over time, and the largest key prefixes. */
 import { html, nothing, svg, type TemplateResult } from 'lit-html';
-import { formatBytes } from '../../../../api/bytes.ts';
+import { formatBytes } from '../../../../api/util/bytes.ts';
 import { ago } from '../../../util/terminal.ts';
 import { buildChart, type Chart } from '../chart.ts';
 import type { ClusterPage, Database, DatabaseSize } from '../model.ts';

@@ -3,7 +3,7 @@
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { pluralize } from '../../../../api/pluralize.ts';
+import { pluralize } from '../../../../api/util/pluralize.ts';
 import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import {

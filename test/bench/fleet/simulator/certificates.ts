@@ -1,5 +1,5 @@
 /** Issues each Certificate once, from one CA for each namespace and issuer name. */
-import { omitUndefined } from '../../../../api/omit-undefined.ts';
+import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 import {
   type CertificateAuthority,
   CLIENT_AUTH,

@@ -1,0 +1,69 @@
+/** Executes the steps that search the backup destination before bootstrap, and that close and reopen the archive. */
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import type { StepOf } from '../../core/cluster/steps.ts';
+import { searchPod } from '../../core/histories/search.ts';
+import { agentImageUnknown } from '../../core/store/agent-image.ts';
+import { WRITE_BLOCK } from '../../ports/etcd.ts';
+import { isKubeError, isWebhookDown, REJECTION_REASONS, resources } from '../../ports/kube.ts';
+import { FIELD_MANAGER } from '../context.ts';
+import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
+import { inheritableSource } from '../snapshots/inheritance.ts';
+import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
+
+export const startSearch = async (
+  { ctx, observed, signal }: StepContext,
+  step: StepOf<'StartSearch'>,
+): Promise<Outcome> => {
+  const { kube, agentImage, installation } = ctx;
+  const { namespace, quorum } = observed;
+  const member = observed.members.find(({ uid }) => uid === step.member.uid)?.spec;
+  if (member === undefined || quorum === undefined) return DONE;
+  if (agentImage === undefined) return { was: 'refused', cause: agentImageUnknown };
+  const request = { ...step.options, location: step.location, uid: quorum.controllerUID ?? quorum.uid };
+  const options = { namespace, request, createdFrom: step.createdFrom, member, agentImage, installation };
+  const placed = await inheritableSource(kube, namespace, member, searchPod(options).spec, signal);
+  try {
+    await kube.create(resources.pods, searchPod({ ...options, member: placed ?? member }), {
+      signal,
+      fieldManager: FIELD_MANAGER,
+    });
+    return DONE;
+  } catch (error) {
+    if (!isKubeError(error, 'AlreadyExists', ...REJECTION_REASONS)) throw error;
+    return {
+      was: 'refused',
+      cause: { reason: 'PodRefused', message: error.message },
+      isTransient: isWebhookDown(error),
+    };
+  }
+};
+
+/** The Pod goes first, so that a crash repeats the search and no report is ever recorded twice. */
+export const endSearch = async (stepCtx: StepContext, { pod, result }: StepOf<'EndSearch'>): Promise<Outcome> => {
+  const { ctx, observed, signal } = stepCtx;
+  const ref = { resource: resources.pods, namespace: observed.namespace, name: pod.name };
+  await ctx.kube.delete(ref, { uid: pod.uid, gracePeriodSeconds: 0, signal });
+  if (result === undefined) return DONE;
+  const search = { at: new Date(observed.now).toISOString(), ...omitUndefined({ agentImage: ctx.agentImage }) };
+  await patchQuorumStatus(stepCtx, { backupSearch: { ...result, ...search } });
+  return DONE;
+};
+
+/** The time is recorded even if etcd refuses, so that the cluster stops after the timeout in any case. */
+export const blockWrites = async (stepCtx: StepContext): Promise<Outcome> => {
+  const { observed, signal } = stepCtx;
+  const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) => client.arm(WRITE_BLOCK, { signal }));
+  if (observed.quorum?.status.writesBlockedAt === undefined)
+    await patchQuorumStatus(stepCtx, { writesBlockedAt: new Date(observed.now).toISOString() });
+  return outcome;
+};
+
+export const unblockWrites = async (stepCtx: StepContext): Promise<Outcome> => {
+  const { observed, signal } = stepCtx;
+  const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) =>
+    client.disarm(WRITE_BLOCK, { signal }),
+  );
+  if (outcome.was === 'done' && observed.quorum?.status.writesBlockedAt !== undefined)
+    await patchQuorumStatus(stepCtx, { writesBlockedAt: undefined });
+  return outcome;
+};

@@ -1,0 +1,54 @@
+/** Finds the volumes that were retained when an EtcdCluster with this name was deleted. */
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
+import { parseRetainedMember, parseRetainedUntil } from '../../../api/retained-volume.ts';
+import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
+import type { ObservedQuorum, ObservedRetained } from '../../core/cluster/observed.ts';
+import { resources, type Stored } from '../../ports/kube.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
+import { isDeleting } from '../observe/metadata.ts';
+import { parseRevisionFloor } from '../observe/volumes.ts';
+
+const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolumeClaim>): ObservedRetained => {
+  const { name, uid, labels = {}, annotations = {} } = volume.metadata;
+  return {
+    name,
+    uid,
+    // Derived from the name because a user may have changed the label, and the cluster would then wait forever for an
+    // EtcdMember that does not exist.
+    member: memberOfIncarnation(name),
+    deleting: isDeleting(ctx, volume),
+    until: parseRetainedUntil(labels[LABELS.retainedUntil]),
+    revision: parseRevisionFloor(annotations[ANNOTATIONS.revisionFloor]),
+    of: parseRetainedMember(annotations[ANNOTATIONS.retainedMember]),
+  };
+};
+
+/**
+ * Whether a stale cache could do harm in this reconcile, either by bootstrapping a new cluster in place of the deleted
+ * one or by treating a returning cluster's volumes as deleted.
+ */
+const needsFreshRead = ({ status }: ObservedQuorum): boolean =>
+  status.returning !== undefined ||
+  (status.clusterID === undefined && (status.bootstrap === undefined || status.bootstrap.abandoned !== undefined));
+
+/**
+ * Lists the retained volumes from the API server, because the cache may be stale. Returns undefined if there are none.
+ */
+export const observeRetainedVolumes = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  quorum: ObservedQuorum | undefined,
+  signal: AbortSignal,
+): Promise<Fact<readonly ObservedRetained[]> | undefined> => {
+  const { namespace, name } = cluster;
+  const isCached = ctx.caches.retainedVolumes.byIndex(clusterKey(cluster)).length > 0;
+  if (!isCached && (quorum === undefined || !needsFreshRead(quorum))) return undefined;
+  try {
+    const labelSelector = `${LABELS.retained}=${name}`;
+    const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
+    return items.length === 0 ? undefined : known(items.map((volume) => observedRetained(ctx, volume)));
+  } catch (error) {
+    return unknownFromError(error);
+  }
+};

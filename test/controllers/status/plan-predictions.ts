@@ -1,0 +1,167 @@
+/**
+ * Applies a series of random edits to an EtcdCluster against the full operator, after `kubectl etcd plan` has predicted
+ * each one. Members must restart, join and leave in the predicted order, and the operator must reject the same edits as
+ * the prediction.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import { LABELS } from '../../../api/names.ts';
+import type { Struct } from '../../../functions/composing/protocol.ts';
+import type { Installed, SimulatedStep } from '../../../kubectl/cluster/forecast.ts';
+import { simulate } from '../../../kubectl/simulate/simulate.ts';
+import { applyMergePatch } from '../../../kubectl/util/merge-patch.ts';
+import * as hashes from '../../../runtime/controllers/template-hash.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { randomFrom } from '../../random.ts';
+import { CLUSTER, createHarness, type Harness, NAMESPACE } from '../harness.ts';
+import { fullTls, putCertificates } from '../security/tls-secrets.ts';
+
+const composition = parse(
+  readFileSync(join(import.meta.dirname, '../../../compositions/etcdcluster.yaml'), 'utf8'),
+) as {
+  spec: { pipeline: { input: Struct }[] };
+};
+const installed: Installed = {
+  steps: composition.spec.pipeline.map(({ input }) => input),
+  policies: [],
+  namespaceLabels: {},
+};
+
+export const EDIT_STORAGE_KINDS = ['on volumes', 'in memory'] as const;
+type StorageKind = (typeof EDIT_STORAGE_KINDS)[number];
+
+type Choice = readonly [field: string, values: readonly unknown[]];
+
+/** Null removes a field, as in a merge patch. */
+const CHOICES: readonly Choice[] = [
+  ['replicas', [0, 1, 2, 3, 4, 5]],
+  ['version', ['3.5.23', '3.5.35', '3.6.11', '3.6.16', '3.6.17', '3.7.3', '4.0.0']],
+  ['options', [null, { snapshotCount: 5_000 }, { quotaBackendBytes: 0 }, { quotaBackendBytes: 4_294_967_296 }]],
+  ['resources', [null, { limits: { memory: '1Gi' } }, { limits: { memory: '1024Mi' } }, { limits: { memory: '2Gi' } }]],
+  ['additionalMetadata', [null, { labels: { team: 'a' } }, { annotations: { note: 'b' } }]],
+  ['podMetadata', [null, { labels: { team: 'b' } }, { annotations: { note: 'b' } }]],
+  ['nodeSelector', [null, { 'kubernetes.io/os': 'linux' }]],
+  ['priorityClassName', [null, 'high']],
+  ['progressDeadlineSeconds', [null, 300]],
+  ['networkPolicy', [null, { clients: [] }]],
+  ['tls', [fullTls, { ...fullTls, client: { ...fullTls.client, operatorClientSecretRef: null } }]],
+  ['clientService', [null, { type: 'NodePort' }]],
+];
+
+const pick = <T>(random: () => number, from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
+
+const randomEdit = (random: () => number, spec: EtcdClusterSpec, growTo: string): Record<string, unknown> => {
+  const fields = Array.from({ length: 1 + Math.floor(random() * 3) }, () => pick(random, CHOICES));
+  const edit = Object.fromEntries(fields.map(([field, values]) => [field, pick(random, values)]));
+  // The API server rejects shrinking a volume, so each size is larger than the previous one.
+  return random() < 0.15 && spec.storage?.medium !== 'Memory' ? { ...edit, storage: { size: growTo } } : edit;
+};
+
+/** Records member events from now on, such as `stop demo-1`. */
+const watchMembers = (harness: Harness): string[] => {
+  const events: string[] = [];
+  const known = new Set([...harness.pods, ...harness.volumes].map(({ metadata }) => metadata.name));
+  const terminating = new Set<string>();
+  harness.store.onChange(({ object, type }) => {
+    const { name, labels = {}, deletionTimestamp } = object.metadata;
+    const member = labels[LABELS.member] ?? '';
+    if (object.kind !== 'Pod') return;
+    if (type === 'ADDED') {
+      events.push(`${known.has(name) ? 'start' : 'new'} ${member}`);
+      known.add(name);
+      terminating.delete(name);
+    } else if ((deletionTimestamp !== undefined || type === 'DELETED') && !terminating.has(name)) {
+      terminating.add(name);
+      const { kind, target } = harness.quorum?.status?.operation ?? {};
+      events.push(`${kind === 'RemoveMember' && target === member ? 'remove' : 'stop'} ${member}`);
+    }
+  });
+  return events;
+};
+
+const EVENTS_BY_STEP: Readonly<Partial<Record<SimulatedStep['do'], readonly string[]>>> = {
+  RestartMember: ['stop', 'start'],
+  StopMember: ['stop'],
+  StartMember: ['start'],
+  AddMember: ['new'],
+  RemoveMember: ['remove'],
+  ReplaceMember: ['stop', 'new'],
+};
+
+const settled = (harness: Harness, what: string): Promise<void> =>
+  harness.until(({ last, etcdCluster, quorum }) => {
+    const reported = etcdCluster?.status?.conditions ?? [];
+    const isObserved = etcdCluster?.status?.observedGeneration === etcdCluster?.metadata.generation;
+    const { step } = last?.decision ?? {};
+    const isIdle =
+      step?.do === 'Settled' || step?.do === 'AskHuman' || (step?.do === 'Wait' && step.reason === 'Paused');
+    const isQuorumObserved = quorum?.status?.observedGeneration === quorum?.metadata.generation;
+    return isIdle && isObserved && isQuorumObserved && reported.length > 0;
+  }, `the cluster is idle after ${what}`);
+
+const rejection = ({ etcdCluster }: Harness): string | undefined => {
+  const reported = etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted');
+  return reported?.status === 'False' ? `${reported.reason}: ${reported.message}` : undefined;
+};
+
+/** Throws if an edit deviates from its prediction. Returns a description of each edit. */
+export const checkRandomEdits = async (storageKind: StorageKind, seed: number, edits: number): Promise<string[]> => {
+  const random = randomFrom(seed);
+  const harness = createHarness();
+  putCertificates(harness);
+  for (const { metadata, ...node } of harness.store.list(resources.nodes)) {
+    const labels = { ...metadata.labels, 'kubernetes.io/os': 'linux' };
+    harness.store.put(resources.nodes, { ...node, metadata: { ...metadata, labels } });
+  }
+  const storage = storageKind === 'in memory' ? { medium: 'Memory' } : { size: '1Gi' };
+  harness.apply({ storage });
+  await harness.settled();
+  const done: string[] = [];
+  try {
+    for (let at = 0; at < edits; at += 1) {
+      const { etcdCluster, quorum } = harness;
+      assert.ok(etcdCluster !== undefined && quorum !== undefined);
+      const edit = randomEdit(random, etcdCluster.spec, `${at + 2}Gi`);
+      // The API server rejects pausing an in-memory cluster.
+      if (storageKind === 'in memory' && edit.replicas === 0) edit.replicas = 3;
+      const editedSpec = applyMergePatch(etcdCluster.spec, edit) as unknown as EtcdClusterSpec;
+      const live = {
+        name: CLUSTER,
+        namespace: NAMESPACE,
+        now: harness.clock.now(),
+        claimUID: etcdCluster.metadata.uid,
+        quorum,
+        members: harness.members,
+        pods: harness.pods,
+      };
+      const predicted = simulate(live, installed, { spec: etcdCluster.spec }, { spec: editedSpec }, hashes);
+      const events = watchMembers(harness);
+      const what = `seed ${seed}, edit ${at + 1}: ${JSON.stringify(edit)}`;
+      harness.edit(edit);
+      await settled(harness, what);
+      const expected = predicted.steps.flatMap(({ do: step, member, unsure }) =>
+        (EVENTS_BY_STEP[step] ?? []).map((word) => `${word} ${unsure === true ? 'one of them' : member}`),
+      );
+      const happened = events.map((one, at) =>
+        expected[at]?.endsWith('one of them') === true ? one.replace(/demo-\d$/, 'one of them') : one,
+      );
+      const why = `${what}\n${JSON.stringify(predicted, null, 1)}\n${harness.reconcileLog.slice(-40).join('\n')}`;
+      assert.deepEqual(happened, expected, why);
+      const { refusal } = predicted;
+      assert.equal(
+        rejection(harness),
+        refusal === undefined ? undefined : `${refusal.reason}: ${refusal.message}`,
+        what,
+      );
+      const prefix = refusal === undefined ? '' : `refused (${refusal.reason}), `;
+      done.push(`${JSON.stringify(edit)}: ${prefix}${expected.join(', ') || 'nothing'}`);
+    }
+    assert.deepEqual(harness.violations, []);
+  } finally {
+    harness.close();
+  }
+  return done;
+};
