@@ -51,8 +51,8 @@ export const REASONS = {
   Removed: 'The member has left the cluster and its volume is deleted. No action is needed.',
   Deleting: 'The cluster is being deleted. Wait for this to finish.',
   Orphaned:
-    'The EtcdCluster was deleted with --cascade=orphan, so its Pods and volumes remain but are no longer managed. Reapply the EtcdCluster to adopt them.',
-  Adopting: 'The EtcdCluster was reapplied and is adopting the running cluster. Wait for this to finish.',
+    'The EtcdCluster was deleted with --cascade=orphan, so its Pods and volumes remain but are no longer managed. Reapply the EtcdCluster to reattach them.',
+  Adopting: 'The EtcdCluster was reapplied and is being reattached to the running cluster. Wait for this to finish.',
   Returning:
     'The EtcdCluster was deleted and reapplied, and its members are resuming from the retained volumes. Wait for them to become ready.',
   ReturnRefused:

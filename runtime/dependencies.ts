@@ -30,6 +30,7 @@ import { storeProxyOf } from './controllers/manager/flags.ts';
 import type { Metrics } from './controllers/manager/metrics.ts';
 import { readOwnImage } from './controllers/manager/own-image.ts';
 import { withPlatformIDs } from './controllers/manager/platform-ids.ts';
+import { createMemory } from './controllers/memory.ts';
 import type { ReconcileContext } from './controllers/queues.ts';
 import { createRolloutLimit } from './controllers/rollout-limit.ts';
 import { createUserCertificates } from './controllers/users/certificates.ts';
@@ -115,15 +116,9 @@ export const createDependencies = async (
         { type, reason, message, action, essential, annotations: toAnnotations(details) },
       ),
     generateToken: () => Array.from({ length: 5 }, () => alphabet[randomInt(alphabet.length)]).join(''),
-    revisions: new Map(),
-    lastSeen: new Map(),
-    histories: new Map(),
-    unresponsive: new Map(),
-    authStatusCache: new Map(),
+    memory: createMemory(),
     alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
     hashCheck,
-    deleted: new Set(),
-    earlyVolumeFailedAt: new WeakMap(),
     nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
     apiServer: access.server.origin,
     tracing,

@@ -24,10 +24,10 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'crds',
   ],
   'runtime/core/': [
+    'step-traits.ts',
     'report',
     'successors.ts',
     'plan.ts',
-    'suspension.ts',
     'invariants.ts',
     'invariants',
     'users',
@@ -89,6 +89,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'status-patch.ts',
     'template-hash.ts',
     'context.ts',
+    'memory.ts',
     'manager',
   ],
   'kubectl/': [

@@ -16,15 +16,7 @@ import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
-import type {
-  HashVerdict,
-  History,
-  Observed,
-  ObservedAuth,
-  ObservedPod,
-  Timeouts,
-  WrittenEntries,
-} from '../core/cluster/observed.ts';
+import type { HashVerdict, Observed, ObservedAuth, ObservedPod, Timeouts } from '../core/cluster/observed.ts';
 import type { ObservedCertificate } from '../core/cluster/trust.ts';
 import type { Decision } from '../core/plan.ts';
 import type { Installation } from '../core/store/installation.ts';
@@ -36,6 +28,7 @@ import { resources } from '../ports/kube.ts';
 import type { Peers } from '../ports/peers.ts';
 import type { NamedSecrets } from '../ports/secrets.ts';
 import type { Tracing } from '../ports/tracing.ts';
+import type { Memory } from './memory.ts';
 
 /** An informer cache of one resource type, indexed by cluster. */
 export type Cache<T extends KubeObject> = {
@@ -151,7 +144,7 @@ export type EtcdClientFactory = {
   /** The index of the credentials that clients currently use. */
   loginNumber(cluster: ClusterName): number;
   /** Reports which password or certificate the members accept from the controller. */
-  login(cluster: ClusterName): Pick<ObservedAuth, 'password' | 'kept' | 'accepted'>;
+  login(cluster: ClusterName): Pick<ObservedAuth, 'password' | 'kept' | 'isCopyTaken' | 'accepted'>;
   /** The root password from the user's Secret. */
   password(cluster: ClusterName): string | undefined;
   /**
@@ -211,7 +204,8 @@ export type RolloutLimit = (
   signal: AbortSignal,
 ) => Promise<Decision>;
 
-export type ControllerContext = {
+/** The controller's access to the outside. Tests replace it with fakes. */
+type Ports = {
   readonly kube: Kube;
   /** Whether this process still holds its Lease. Unset if it needs none. */
   readonly leads?: () => boolean;
@@ -220,9 +214,6 @@ export type ControllerContext = {
   readonly probe: EtcdHealthProbe;
   readonly handshake: Handshake;
   readonly peers: Peers;
-  /** The controller's own image, from which seed Pods run the agent. */
-  readonly agentImage: string | undefined;
-  readonly installation: Installation;
   /**
    * The Secrets that the client factory watches. A step that copies a Secret carries only its name, and the data is
    * read from here.
@@ -235,45 +226,29 @@ export type ControllerContext = {
   readonly log: Log;
   /** Unset when tracing is disabled. */
   readonly tracing?: Tracing | undefined;
-  /** The trace ID of the change recorded in the EtcdQuorum. Set only during a reconcile. */
-  readonly traceID?: string | undefined;
-  /** The API server's URL, for span attributes. */
-  readonly apiServer?: string | undefined;
   /** Generates a new incarnation token of five lowercase alphanumeric characters. */
   readonly generateToken: () => string;
-  /**
-   * The highest revision that this process has observed for each incarnation. It is written to the volume as the
-   * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
-   * the data.
-   */
-  readonly revisions: Map<string, bigint>;
-  /** The last revision that this process observed for each cluster, by {@link clusterKey}. Reported on quorum loss. */
-  readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
-  /** The uncompacted history of each cluster, by {@link clusterKey}, and when to repeat a sample that failed. */
-  readonly histories: Map<string, { readonly history: History | undefined; readonly retryAt?: number }>;
-  /**
-   * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
-   * to unblock them.
-   */
-  readonly unresponsive: Map<string, WrittenEntries>;
-  /**
-   * The cached authentication status of each cluster and when it was fetched, by {@link clusterKey}. The query goes
-   * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
-   */
-  readonly authStatusCache: Map<string, { readonly at: number; readonly enabled: boolean }>;
+};
+
+/** Fixed when the process starts. */
+type Settings = {
+  /** The controller's own image, from which seed Pods run the agent. */
+  readonly agentImage: string | undefined;
+  readonly installation: Installation;
+  /** The API server's URL, for span attributes. */
+  readonly apiServer?: string | undefined;
+  /** The node failure timeouts. Unset if the defaults apply. */
+  readonly nodeTimeouts?: Timeouts | undefined;
+};
+
+/** Features that keep their own state across clusters. */
+type Features = {
   /** Whether a CA rotation must wait for the Secrets of EtcdUsers. Unset if no EtcdUsers are reconciled. */
   readonly observeUserSecrets?: (ctx: ControllerContext, observed: Observed) => Observed['userSecrets'];
   /** Run in this order. */
   readonly alarmProbes: readonly AlarmProbe[];
   /** Unset if hashes are compared only after an alarm. */
   readonly hashCheck?: HashCheck;
-  /**
-   * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
-   * arrives, so without this set a rollout would see every member serving and restart the next one too early.
-   */
-  readonly deleted: Set<string>;
-  /** When provisioning the next volume early last failed for an EtcdMember. */
-  readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
   /**
    * Acquires permission to defragment a member for an EtcdDefrag. Returns the release function, or undefined if the
    * concurrency limit has been reached. Unset if there is no limit.
@@ -283,9 +258,15 @@ export type ControllerContext = {
   readonly limitRollouts?: RolloutLimit | undefined;
   /** Called once when an EtcdDefrag finishes. */
   readonly onDefragEnd?: (outcome: string, reason: string) => void;
-  /** The node failure timeouts. Unset if the defaults apply. */
-  readonly nodeTimeouts?: Timeouts | undefined;
 };
+
+export type ControllerContext = Ports &
+  Settings &
+  Features & {
+    readonly memory: Memory;
+    /** The trace ID of the change recorded in the EtcdQuorum. Set only during a reconcile. */
+    readonly traceID?: string | undefined;
+  };
 
 export type ClusterName = { readonly namespace: string; readonly name: string };
 

@@ -9,6 +9,7 @@ import { readTlsSecret } from '../adapters/tls-secret.ts';
 import type { Stored } from '../ports/kube.ts';
 import { createEtcdClientFactory } from './certificates/client-factory.ts';
 import type { ControllerContext } from './context.ts';
+import { createMemory } from './memory.ts';
 import { unreadyOther } from './observe/pods.ts';
 import { observedSeed } from './observe/seed-pods.ts';
 import { observe } from './observe-cluster.ts';
@@ -110,19 +111,14 @@ describe('observing a Pod', () => {
         nodes: { ...nothing, list: () => [], onChange: () => {} },
       },
       clock: { now: () => 0, after: () => () => undefined },
-      revisions: new Map(),
-      lastSeen: new Map(),
-      histories: new Map(),
-      unresponsive: new Map(),
+      memory: createMemory(),
       alarmProbes: [],
-      deleted: new Set<string>(),
-      earlyVolumeFailedAt: new WeakMap(),
     } as unknown as ControllerContext;
     const deleting = async (): Promise<boolean | undefined> =>
       (await observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]
         ?.deleting;
     assert.equal(await deleting(), false);
-    ctx.deleted.add('u1');
+    ctx.memory.deleted.add('u1');
     assert.equal(await deleting(), true);
   });
 });

@@ -36,7 +36,7 @@ import { withOldPeers } from './takeover/old-peers.ts';
 
 /** Collects the information that a user needs to choose a recovery after quorum loss. */
 const observeRecoverySources = (
-  { caches, lastSeen }: ControllerContext,
+  { caches, memory }: ControllerContext,
   cluster: ClusterName,
 ): Pick<Observed, 'snapshots' | 'backups' | 'lastSeen'> => {
   const key = clusterKey(cluster);
@@ -46,7 +46,7 @@ const observeRecoverySources = (
       .byIndex(key)
       .map(({ spec }) => readLocation(spec.destination))
       .filter((location) => location.kind !== 'unclear'),
-    lastSeen: lastSeen.get(key),
+    lastSeen: memory.lastSeen.get(key),
   };
 };
 

@@ -9,7 +9,8 @@ import { isAction } from '../core/cluster/steps.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
-import { listSuccessors, type Refusal, type Successors, stepAfterRefusal } from '../core/successors.ts';
+import { listSuccessors } from '../core/step-traits.ts';
+import { type Refusal, type Successors, stepAfterRefusal } from '../core/successors.ts';
 import {
   isKubeError,
   isRejection,

@@ -9,6 +9,7 @@ import type { Queue } from './event-handlers.ts';
 import type { Metrics } from './manager/metrics.ts';
 import { createPolling } from './manager/polling.ts';
 import { createWorkQueue, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
+import { forgetCluster } from './memory.ts';
 import { createReconciler } from './reconcile.ts';
 import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
 import { type LastSnapshotContext, reconcileLastSnapshot } from './snapshots/last-snapshots.ts';
@@ -67,9 +68,7 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       if (isClusterDeleted(caches, cluster)) {
         reconciler.forget(cluster);
         polling.forget(key);
-        ctx.lastSeen.delete(key);
-        ctx.histories.delete(key);
-        ctx.authStatusCache.delete(key);
+        forgetCluster(ctx.memory, key);
         ctx.clientFactory.forget(cluster);
         if (caches.retainedVolumes.byIndex(key).length === 0) {
           queue.forget(key);

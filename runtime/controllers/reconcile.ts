@@ -2,12 +2,14 @@
  * Reconciles one cluster: observes it, plans one step, runs the preflight and invariant checks, executes the step and
  * updates the status.
  */
+
 import type { Reason } from '../../api/reasons.ts';
 import { activeAlarms } from '../core/cluster/alarms.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
-import { ESSENTIAL_STEPS, eventDetails, eventForStep } from '../core/report/step-events.ts';
+import { eventDetails } from '../core/report/step-events.ts';
+import { eventForStep, traitsOf } from '../core/step-traits.ts';
 import { withTimeout } from '../ports/clock.ts';
 import { isKubeError, REJECTION_REASONS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
@@ -37,19 +39,6 @@ export type ReconcileResult = {
 };
 
 /**
- * The bootstrap and membership steps that include the full status report in their own write to the EtcdQuorum. They
- * count as a status update for rate limiting, so a non-urgent update after them is delayed. Other steps that write the
- * status do not count.
- */
-const STATUS_WRITING_STEPS: readonly Step['do'][] = [
-  'RecordAttempt',
-  'AbandonAttempt',
-  'RecordClusterID',
-  'RecordSurge',
-  'BeginOperation',
-  'EndOperation',
-];
-/**
  * Planning the same step this many times although it always succeeds indicates a bug, so the controller logs it and
  * slows down.
  */
@@ -57,18 +46,7 @@ const MAX_REPEATS = 20;
 const REPEATED_STEP_REQUEUE_MS = 1_000;
 const REJECTED_REQUEUE_MS = 5_000;
 const MANUAL_ACTION_REQUEUE_MS = 15_000;
-/**
- * The requeue delay after a volume expansion was rejected. It will probably be rejected again, and nothing else is
- * waiting for it.
- */
-const EXPANSION_REJECTED_REQUEUE_MS = 300_000;
-/**
- * The timeout for a step, which may call several members in turn that each respond just before their deadline. The next
- * reconcile continues with the remaining work.
- */
-const STEP_TIMEOUT_MS = 60_000;
-/** etcd responds to a defragmentation only after rewriting its whole database, so these steps set their own timeout. */
-const LONG_STEPS: readonly Step['do'][] = ['Defragment', 'DefragmentAsked'];
+const RARE_RETRY_MS = 300_000;
 
 /** How long a rule is reported to the planner as failed after its step failed. */
 const RULE_FAILURE_TTL_MS = 60_000;
@@ -109,12 +87,12 @@ const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): voi
   for (const { pod, identity } of clusterState.occupied) {
     if (pod?.etcd.known !== true || identity.is !== 'proven') continue;
     const { revision, clusterId } = pod.etcd.value;
-    if (revision > (ctx.revisions.get(pod.name) ?? 0n)) ctx.revisions.set(pod.name, revision);
+    if (revision > (ctx.memory.revisions.get(pod.name) ?? 0n)) ctx.memory.revisions.set(pod.name, revision);
     const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
-    const last = ctx.lastSeen.get(key);
+    const last = ctx.memory.lastSeen.get(key);
     // Deleting and recreating an EtcdCluster creates a new etcd cluster, whose revisions start over.
     if (last === undefined || last.clusterID !== clusterId || revision >= last.revision) {
-      ctx.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
+      ctx.memory.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
     }
   }
 };
@@ -169,7 +147,7 @@ const trackStep = ({ ctx, decision, history, fields }: PlannedReconcile): void =
       ctx.recordEvent(etcdCluster, {
         ...event,
         action: one.do,
-        essential: ESSENTIAL_STEPS.has(one.do),
+        essential: traitsOf(one).isEventEssential,
         details: eventDetails(one),
       });
     }
@@ -188,8 +166,9 @@ const tryStep = async ({
   fields,
 }: PlannedReconcile): Promise<Outcome | 'plan again'> => {
   try {
-    if (LONG_STEPS.includes(decision.step.do)) return await executeStep(ctx, decision, signal);
-    return await withTimeout(ctx.clock, STEP_TIMEOUT_MS, signal, (limited) => executeStep(ctx, decision, limited));
+    const { timeoutMs } = traitsOf(decision.step);
+    if (timeoutMs === undefined) return await executeStep(ctx, decision, signal);
+    return await withTimeout(ctx.clock, timeoutMs, signal, (limited) => executeStep(ctx, decision, limited));
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return 'plan again';
     const shouldTryOtherRules = decision.deferOnFailure === true && !history.failedAt.has(decision.rule);
@@ -212,7 +191,7 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   trackStep(planned);
   const outcome = await tryStep(planned);
   if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_READ_REQUEUE_MS };
-  if (STATUS_WRITING_STEPS.includes(step.do)) history.lastWritten = ctx.clock.elapsed();
+  if (traitsOf(step).reportsStatus) history.lastWritten = ctx.clock.elapsed();
   if (outcome.was === 'done') {
     // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
     // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
@@ -228,9 +207,8 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
   const dueMs = await updateStatus(ctx, decision, history, signal, cause);
   // No watch reports that the user has freed space, so an alarm has to be polled.
-  const expansionMs =
-    activeAlarms(decision.clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : EXPANSION_REJECTED_REQUEUE_MS;
-  const refusedMs = step.do === 'GrowVolumes' ? expansionMs : REJECTED_REQUEUE_MS;
+  const rareMs = activeAlarms(decision.clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : RARE_RETRY_MS;
+  const refusedMs = traitsOf(step).retriesRarely ? rareMs : REJECTED_REQUEUE_MS;
   const delayMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
   return {
     decision,

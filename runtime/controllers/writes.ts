@@ -2,6 +2,7 @@
  * The Kubernetes writes shared by the step handlers (see `execute.ts`). Each is idempotent and has a UID or resource
  * version precondition.
  */
+
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
@@ -16,6 +17,7 @@ import { quorumStatus } from '../core/report/report.ts';
 import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
+import { rememberDeletion } from './memory.ts';
 import { buildMergePatch } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
@@ -24,7 +26,6 @@ export const DONE: Outcome = { was: 'done' };
  * would only repeat the step.
  */
 export const DELETION_REQUESTED: Outcome = { was: 'done', recheckMs: 200 };
-const MAX_TRACKED_DELETIONS = 2_000;
 
 export type Outcome =
   /** The step succeeded. Requeue immediately, or after `recheckMs`. */
@@ -91,7 +92,7 @@ export const patchVolume = async (
  * never lowers it.
  */
 export const raiseRevisionFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
-  const highest = stepCtx.ctx.revisions.get(volume);
+  const highest = stepCtx.ctx.memory.revisions.get(volume);
   const present = stepCtx.observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
   if (highest === undefined || present === undefined || highest <= (present.revisionFloor ?? -1n)) return;
   if (present.memberID === undefined) return;
@@ -104,13 +105,7 @@ export const deleteObject = async (
   { name, uid }: ObjectName,
 ): Promise<void> => {
   const done = await ctx.kube.delete({ resource, namespace: observed.namespace, name }, { uid, signal });
-  if (done === 'conflict') return;
-  ctx.deleted.add(uid);
-  // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
-  for (const old of ctx.deleted) {
-    if (ctx.deleted.size <= MAX_TRACKED_DELETIONS) break;
-    ctx.deleted.delete(old);
-  }
+  if (done !== 'conflict') rememberDeletion(ctx.memory, uid);
 };
 
 export const deleteAll = async (

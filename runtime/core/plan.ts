@@ -32,6 +32,7 @@ import {
   sketch,
 } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
+import { evaluateWhileSuspended, SUSPENDED } from './cluster/suspension.ts';
 import { defragment } from './defragmentation/run.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
 import { bringBack, deleteExpired } from './deletion/undelete.ts';
@@ -53,7 +54,6 @@ import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
-import { evaluateWhileSuspended, SUSPENDED } from './suspension.ts';
 import { takeOver } from './takeover/begin.ts';
 import { removeOldMembers } from './takeover/remove-members.ts';
 import {

@@ -68,7 +68,7 @@ const findSlot = (s: ClusterState, name: string | undefined): Slot | undefined =
   s.slots.find(({ member }) => member.name === name);
 
 /** A restore or recovery starts one member after all others have stopped. Their volumes are kept. */
-const successorsOfCluster = (
+export const successorsOfCluster = (
   s: ClusterState,
   target: string | undefined,
   token: string | undefined,
@@ -79,7 +79,7 @@ const successorsOfCluster = (
 };
 
 /** The Pod is submitted under another name, because its own would be rejected with `AlreadyExists`. */
-const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
+export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
   const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
   if (old === undefined || slot?.incarnation === undefined) return undefined;
   const start = buildSuccessors(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
@@ -91,7 +91,7 @@ const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Succ
  * Repairs are not checked, because removing a broken member from etcd helps the quorum even without a successor.
  * Neither are members of a cluster that is scaling down, which get no successor.
  */
-const successorsOfReplacement = (
+export const successorsOfReplacement = (
   s: ClusterState,
   { kind, target, cause }: StepOf<'BeginOperation'>,
 ): Successors | undefined => {
@@ -102,7 +102,10 @@ const successorsOfReplacement = (
 };
 
 /** A stand-in is built like the member that it stands in for, but has to fit beside it. */
-const successorsOfSurge = (s: ClusterState, { records: { surge } }: StepOf<'RecordSurge'>): Successors | undefined => {
+export const successorsOfSurge = (
+  s: ClusterState,
+  { records: { surge } }: StepOf<'RecordSurge'>,
+): Successors | undefined => {
   const slot = surge?.noRoom === undefined ? findSlot(s, surge?.member) : undefined;
   if (surge === undefined || slot === undefined) return undefined;
   const standIn = mayRemoveFirst(s, surge) ? 'optional' : 'required';
@@ -110,7 +113,7 @@ const successorsOfSurge = (s: ClusterState, { records: { surge } }: StepOf<'Reco
 };
 
 /** The survivor has to stop before the Pod that copies its data can be created. */
-const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
+export const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
   const slot = findSlot(s, step.target);
   const start = successorsOfCluster(s, step.target, FUTURE_TOKEN);
   if (slot === undefined || start === undefined) return undefined;
@@ -124,31 +127,6 @@ const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecovery'>, in
     installation,
   });
   return { ...start, pods: [seed, ...start.pods] };
-};
-
-/** Returns undefined if the step stops no healthy member. */
-export const listSuccessors = (s: ClusterState, step: Step, installation: Installation): Successors | undefined => {
-  const operation = s.quorum?.status.operation;
-  switch (step.do) {
-    case 'DeletePods':
-      return step.reason === 'RollingOut' ? successorsOfRestart(s, step.pods[0]) : undefined;
-    case 'MoveLeader':
-      return successorsOfRestart(s, step.restarts);
-    case 'RecordSurge':
-      return successorsOfSurge(s, step);
-    case 'BeginOperation':
-      return successorsOfReplacement(s, step);
-    case 'EndOperation':
-      return step.next === undefined ? undefined : successorsOfReplacement(s, step.next);
-    case 'BeginRecovery':
-      return step.stored === undefined ? successorsOfRecovery(s, step, installation) : undefined;
-    case 'AdvanceRecovery':
-      return step.to === 'fencing' ? successorsOfCluster(s, operation?.target, operation?.incarnation) : undefined;
-    case 'BeginCutOver':
-      return successorsOfCluster(s, step.target, step.incarnation);
-    default:
-      return undefined;
-  }
 };
 
 /** The message of a rollout or replacement that is held. */

@@ -9,6 +9,7 @@ import { createEtcdClientFactory } from '../../runtime/controllers/certificates/
 import { type ControllerContext, clusterKey, kinds, SELECTORS } from '../../runtime/controllers/context.ts';
 import { createFreePagesProbe } from '../../runtime/controllers/defragmentation/free-pages.ts';
 import { createDataHashProbe } from '../../runtime/controllers/hash-check/data-hashes.ts';
+import { createMemory } from '../../runtime/controllers/memory.ts';
 import { createReconciler } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
@@ -152,14 +153,8 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
     recordEvent: noop,
     log: { debug: noop, info: noop, warn: noop, error: noop },
     generateToken: () => assert.fail('a steady-state cluster needs no new tokens'),
-    revisions: new Map(),
-    lastSeen: new Map(),
-    histories: new Map(),
-    unresponsive: new Map(),
-    authStatusCache: new Map(),
+    memory: createMemory(),
     alarmProbes: [createFreePagesProbe(harness.clock.elapsed), createDataHashProbe(harness.clock.elapsed)],
-    deleted: new Set(),
-    earlyVolumeFailedAt: new WeakMap(),
   };
   const reconciler = createReconciler(ctx, () => 60_000);
   const round = async (): Promise<number> => {

@@ -32,7 +32,8 @@ import type {
   ObservedSeed,
   ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
-import { type ClusterState, classify, replacedIncarnation } from '../../runtime/core/cluster/state.ts';
+import { replacedIncarnation } from '../../runtime/core/cluster/seeding-view.ts';
+import { type ClusterState, classify } from '../../runtime/core/cluster/state.ts';
 import type {
   BeginOperation,
   ObjectName,

@@ -1,9 +1,9 @@
 /** Determines whether etcd authentication is enabled, and which members can verify passwords. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { isReplacingData } from '../../core/certificates/passwords.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedAuth, ObservedQuorum } from '../../core/cluster/observed.ts';
+import { isReplacingData } from '../../core/cluster/seeding-view.ts';
 import { isBeforeTakeover } from '../../core/takeover/state/old-members.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
@@ -71,16 +71,16 @@ export const observedAuth = async (
   const key = clusterKey(cluster);
   // The setting is part of the data, and a snapshot may predate it.
   if (isReplacingData(quorum?.status)) {
-    ctx.authStatusCache.delete(key);
+    ctx.memory.authStatusCache.delete(key);
     return observed(await fetchAuthEnabled(ctx, cluster, pods, signal));
   }
-  const before = ctx.authStatusCache.get(key);
+  const before = ctx.memory.authStatusCache.get(key);
   const now = ctx.clock.elapsed();
   const fresh = before !== undefined && now - before.at < AUTH_STATUS_TTL_MS;
   const agreed = (auth?.enabled ?? false) === recorded && before?.enabled === recorded;
   const expected = auth?.rootCredentialsSecretName === undefined ? 'certificate' : 'password';
   if (fresh && agreed && (!recorded || accepted === expected)) return observed(known(before.enabled));
   const enabled = await fetchAuthEnabled(ctx, cluster, pods, signal);
-  if (enabled.known) ctx.authStatusCache.set(key, { at: now, enabled: enabled.value });
+  if (enabled.known) ctx.memory.authStatusCache.set(key, { at: now, enabled: enabled.value });
   return observed(enabled);
 };

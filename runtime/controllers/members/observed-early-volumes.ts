@@ -54,7 +54,8 @@ export const observedEarly = (ctx: ControllerContext, cluster: ClusterName): Non
     failed: members
       .byIndex(key)
       .filter(
-        (member) => ctx.clock.now() - (ctx.earlyVolumeFailedAt.get(member) ?? Number.NEGATIVE_INFINITY) < RETRY_MS,
+        (member) =>
+          ctx.clock.now() - (ctx.memory.earlyVolumeFailedAt.get(member) ?? Number.NEGATIVE_INFINITY) < RETRY_MS,
       )
       .map(({ metadata }) => metadata.name),
   };

@@ -101,7 +101,10 @@ export const commitEntry = async (stepCtx: StepContext, step: StepOf<'CommitEntr
   const { ctx, signal } = stepCtx;
   const now = ctx.clock.now();
   for (const { container } of step.silent) {
-    ctx.unresponsive.set(container, { written: (ctx.unresponsive.get(container)?.written ?? 0) + 1, lastAt: now });
+    ctx.memory.unresponsive.set(container, {
+      written: (ctx.memory.unresponsive.get(container)?.written ?? 0) + 1,
+      lastAt: now,
+    });
   }
   return callFirstAccepting(verifiedClients(stepCtx), (client) =>
     client.memberUpdate(step.memberID, step.peerURLs, { signal }),

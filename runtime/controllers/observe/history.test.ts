@@ -13,7 +13,11 @@ it('tries an unreachable metrics port only once per interval, and assumes nothin
     requests += 1;
     return Promise.reject(new Error('unreachable'));
   };
-  const ctx = { histories: new Map(), clock: { now: () => now }, probe: { metrics } } as unknown as ControllerContext;
+  const ctx = {
+    memory: { histories: new Map() },
+    clock: { now: () => now },
+    probe: { metrics },
+  } as unknown as ControllerContext;
   const status = { clusterId: 'c1', memberId: 'a1', leaderId: 'a1', dbSizeInUse: 1n << 30n } as EtcdMemberStatus;
   const pods = [{ ip: '10.0.0.1', etcd: known(status) }];
   const counts: number[] = [];

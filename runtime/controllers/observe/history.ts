@@ -6,7 +6,7 @@ import { isLeader, metricsURL, STATUS_DEADLINE_MS } from './etcd-status.ts';
 
 /** Returns the previous estimate if no sample is due or it cannot be taken. */
 export const observeHistory = async (
-  { histories, probe, clock }: Pick<ControllerContext, 'histories' | 'probe' | 'clock'>,
+  { memory: { histories }, probe, clock }: Pick<ControllerContext, 'memory' | 'probe' | 'clock'>,
   cluster: ClusterName,
   pods: readonly Pick<ObservedPod, 'etcd' | 'ip'>[],
   signal: AbortSignal,

@@ -7,6 +7,7 @@ import { sleep } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
+import { createMemory } from '../memory.ts';
 import { observe } from '../observe-cluster.ts';
 
 const podOf = (n: number): Stored<Pod> => ({
@@ -73,13 +74,8 @@ const observed = async (response: { readonly afterMs: number; readonly reason: E
       schedules: nothing,
     },
     clock,
-    revisions: new Map(),
-    lastSeen: new Map(),
-    histories: new Map(),
-    unresponsive: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])),
+    memory: { ...createMemory(), unresponsive: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])) },
     alarmProbes: [],
-    deleted: new Set<string>(),
-    earlyVolumeFailedAt: new WeakMap(),
   } as unknown as ControllerContext;
   let endedAt: number | undefined;
   const observation = observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {

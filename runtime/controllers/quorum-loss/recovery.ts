@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { incarnationName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { replacedIncarnation } from '../../core/cluster/state.ts';
+import { replacedIncarnation } from '../../core/cluster/seeding-view.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { buildRecoveryOperation, recoveryRecord } from '../../core/quorum-loss/recovery-record.ts';

@@ -86,6 +86,7 @@ const waitForEtcdMembers = (objects: readonly ObservedForeign[]): Step => {
 };
 
 export const foreignMembers: Rule = {
+  whileSuspended: 'report',
   evaluate: (s) => {
     const { quorum, clusterID, occupied, observed } = s;
     const description = describeForeignObjects(s);

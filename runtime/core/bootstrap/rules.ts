@@ -145,6 +145,7 @@ const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
  * second initial start on an empty volume could bootstrap a second cluster.
  */
 export const formCluster: Rule<Unbootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum, observed } = s;
     const replicas = quorum.spec.replicas;

@@ -26,10 +26,6 @@ import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 const isWithoutTls = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => /^advertise-client-urls: "http:/m.test(pod?.config ?? ''));
 
-/** Whether a restore or recovery is replacing the data, including etcd's users and whether it requires a login. */
-export const isReplacingData = ({ operation }: EtcdQuorumStatus = {}): boolean =>
-  operation?.kind === 'Restore' || operation?.kind === 'RestoreInPlace' || operation?.kind === 'RecoverQuorum';
-
 /**
  * The snapshot that the data came from, while a restore or recovery is still incomplete. That data has the root
  * password from when the snapshot was taken.
@@ -107,6 +103,7 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
  * be mistaken for quorum loss.
  */
 export const checkPassword: Rule<Recorded> = {
+  whileSuspended: 'report',
   about: 'Certificates',
   evaluate: (s) => {
     const { auth } = s.observed;
@@ -121,6 +118,7 @@ export const checkPassword: Rule<Recorded> = {
 
 /** Runs after all repair rules, so that no repair waits for a password. */
 export const configureAuth: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { auth } = s.observed;
     const { quorum } = s;

@@ -65,6 +65,7 @@ const stopFor = ({ reason, message }: Pick<StepOf<'AskHuman'>, 'reason' | 'messa
  * Secret is only reported.
  */
 export const useCertificates: Rule<Recorded> = {
+  whileSuspended: 'report',
   about: 'Certificates',
   evaluate: (s) => {
     if (s.quorum.spec.replicas === 0) return undefined;
@@ -79,6 +80,7 @@ export const useCertificates: Rule<Recorded> = {
 
 /** Batches all changes to the trusted CAs before the first restart, so that each member restarts only once for them. */
 export const collectCaChanges: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const dropped = dropObsoleteCAs(s);
     if (dropped !== undefined) return dropped;
@@ -90,6 +92,7 @@ export const collectCaChanges: Rule<Listed> = {
 
 /** Copies the gateway's certificate for a running cluster, whose members get it when they next restart. */
 export const copyGatewayCertificate: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const gateway = gatewayCertificate(s);
     return gateway === undefined ? undefined : gatewayStep(s, gateway);
@@ -98,6 +101,7 @@ export const copyGatewayCertificate: Rule<Listed> = {
 
 /** Runs last, so that no other rule has to wait for kubelets and clients. */
 export const waitForNewCertificates: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const change = currentCaRotation(s);
     if (change === undefined) return undefined;

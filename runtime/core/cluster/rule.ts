@@ -22,6 +22,12 @@ export type Topic =
 /** A planner rule. The phase that contains it has already narrowed the state to `S`. */
 export type Rule<S extends ClusterState = ClusterState> = {
   readonly about?: Topic;
+  /**
+   * What the rule does while `spec.suspend` is set. Use `act` only for what must go on, such as deleting the cluster or
+   * verifying a restarted member, and `report` if the status depends on what the rule waits for. A function returns what
+   * remains of the rule's step.
+   */
+  readonly whileSuspended: 'skip' | 'report' | 'act' | ((step: Step, s: S) => Step | undefined);
   readonly evaluate: (s: S) => Step | undefined;
   /**
    * Whether later rules may run first after this rule's step has failed, so that a failing cleanup blocks no repair.

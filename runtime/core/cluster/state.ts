@@ -2,12 +2,13 @@
  * Derives the state that rules work with from the raw observations, with one classified slot per EtcdMember. Nothing in
  * this file decides what to do.
  */
-import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+
 import { hasPeerURL, incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
 import type { Fact } from './fact.ts';
 import { known, knownOr, unknown } from './fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedVolume } from './observed.ts';
+import { currentSeeding } from './seeding-view.ts';
 import { type CertificateRole, type Trust, trustBundle, trustedCAs } from './trust.ts';
 
 /** Whether a running member has the data that it is expected to have. */
@@ -136,17 +137,6 @@ const tokenOf = (observed: Observed, member: string, { name, peerURLs }: EtcdMem
   return name === own || hasPeerURL(peerURLs, observed.cluster, observed.namespace, own) ? token : undefined;
 };
 
-type Operation = NonNullable<EtcdQuorumStatus['operation']>;
-
-/** Whether a recovery has reached the point where the slot belongs to the new member instead of the lost cluster's. */
-const isReplaced = ({ step }: Operation): boolean => step !== 'fencing' && step !== 'filling';
-
-/** The token of the incarnation that occupied the slot in which a recovery creates its new member. */
-export const replacedIncarnation = ({ target = '', recovery }: Operation): string | undefined => {
-  const name = recovery?.location === undefined ? recovery?.source : recovery.replaces;
-  return name?.slice(target.length + 1);
-};
-
 /**
  * Resolves the current incarnation of a slot, in order of precedence:
  *
@@ -162,14 +152,11 @@ const resolveIncarnation = (
   clusterID: string | undefined,
 ): string | undefined => {
   const { operation, bootstrap } = observed.quorum?.status ?? {};
-  if ((operation?.kind === 'AddMember' || operation?.kind === 'Restore') && operation.target === member.name) {
-    return operation.incarnation;
-  }
-  if (operation?.kind === 'RestoreInPlace' && operation.step === 'starting' && operation.target === member.name) {
-    return operation.incarnation;
-  }
-  if (operation?.kind === 'RecoverQuorum' && operation.target === member.name) {
-    return isReplaced(operation) ? operation.incarnation : replacedIncarnation(operation);
+  if (operation?.kind === 'AddMember' && operation.target === member.name) return operation.incarnation;
+  const seeding = currentSeeding(observed.quorum?.status);
+  if (seeding?.target === member.name) {
+    if (seeding.ownsSlot) return seeding.incarnation;
+    if (seeding.kind === 'RecoverQuorum') return seeding.replaces;
   }
   if (clusterID === undefined) {
     const attempted = bootstrap?.members.find(({ name }) => name === member.name)?.incarnation;
@@ -259,8 +246,9 @@ const isFromFormerCluster = (
  * The Pod and volume of a restore in place, which do not belong to the slot until the restored data replaces the old.
  */
 const preparedObjects = (observed: Observed, { name, pods, volumes }: ObservedMember): Slot['prepared'] => {
-  const { restoring, operation } = observed.quorum?.status ?? {};
-  const takenOver = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
+  const { restoring } = observed.quorum?.status ?? {};
+  const seeding = currentSeeding(observed.quorum?.status);
+  const takenOver = seeding?.kind === 'RestoreInPlace' && seeding.ownsSlot;
   if (restoring?.target !== name || takenOver) return { pods: [], volumes: [] };
   const own = incarnationName(name, restoring.incarnation);
   return {

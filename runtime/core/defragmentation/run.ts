@@ -100,6 +100,7 @@ const hasToWait = (s: Listed): boolean =>
   activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const defrag = nextDefrag(s.observed.defrags ?? []);
     if (defrag === undefined || hasToWait(s)) return undefined;

@@ -131,6 +131,7 @@ const releaseMembers = (slots: readonly Slot[]): Step => {
  * member was created for, not its current owner.
  */
 export const deleteCluster: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
     const marked = s.slots.filter(({ member }) => member.deleting);
@@ -192,6 +193,7 @@ export const deleteCluster: Rule = {
  * volumes, which would wait for a new member in its slot.
  */
 export const keepLostVolumes: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const newOwner = s.slots.find(({ member }) => !member.deleting);
     const volumes = s.slots.flatMap((slot) => (slot.member.deleting ? slot.lostVolumes : []));
@@ -211,6 +213,7 @@ export const keepLostVolumes: Rule = {
 
 /** Removes the finalizer of a deleted EtcdMember once etcd no longer lists it and its Pods and volumes are gone. */
 export const dropFinalizer: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const gone = s.slots.filter(
       (slot) =>

@@ -137,6 +137,7 @@ const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): St
 };
 
 export const bringBack: Rule<Recorded> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { bootstrap, returning } = s.quorum.status;
     const { retained = known([]) } = s.observed;
@@ -173,6 +174,7 @@ const isExpired =
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { retained, now } = s.observed;
     if (retained?.known !== true || retained.value.length === 0 || mayResume(s)) return undefined;

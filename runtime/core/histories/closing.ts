@@ -27,6 +27,7 @@ const isDeleting = ({ quorum, observed: { etcdCluster } }: Listed): boolean =>
   quorum.closeRequested === true && etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting;
 
 export const closeArchive: Rule = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).every(({ deleting }) => deleting))
       return undefined;
@@ -58,6 +59,7 @@ export const closeArchive: Rule = {
 };
 
 export const reopenArchive: Rule<Listed> = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const { archive, etcdCluster, now } = s.observed;
     // An EtcdCluster that cannot be read may be waiting for its archive to close.

@@ -83,6 +83,7 @@ const runSearch = (s: Unbootstrapped, backup: NonNullable<Unbootstrapped['quorum
 };
 
 export const searchBackups: Rule<Unbootstrapped> = {
+  whileSuspended: 'skip',
   about: 'RestoreAtStart',
   evaluate: (s) => {
     const { backup } = s.quorum.spec;

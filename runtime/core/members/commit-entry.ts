@@ -39,6 +39,7 @@ const isDue = ({ entries = NO_ENTRIES }: ObservedPod, now: number): boolean =>
 
 /** Commits a no-op entry by rewriting a voter's member list entry unchanged. */
 export const commitEntry: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (!s.observed.membership.known) return undefined;
     const blocked = s.occupied.flatMap(({ pod }) => (pod !== undefined && awaitsEntry(pod) ? [pod] : []));

@@ -4,7 +4,11 @@ import { type ClusterState, isListed, type Listed, majority, type Unlisted } fro
 import type { Step } from '../cluster/steps.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 
+const lowerOnly = (step: Step | undefined, { observed }: ClusterState): Step | undefined =>
+  step?.do === 'SetBudget' && (step.minAvailable ?? 0) < (observed.budget?.minAvailable ?? 0) ? step : undefined;
+
 export const setBudget: Rule<Listed> = {
+  whileSuspended: lowerOnly,
   evaluate: (s) => {
     const { membership, budget: present } = s.observed;
     if (s.observed.budgetTaken === true) return undefined;
@@ -32,6 +36,7 @@ export const setBudget: Rule<Listed> = {
  * has verified them. If they alone satisfied the budget, a drain could evict every endpoint in between.
  */
 export const protectLastEndpoint: Rule<Unlisted> = {
+  whileSuspended: 'skip',
   evaluate: ({ observed: { budget, budgetTaken }, occupied, quorum }) => {
     if (budget?.minAvailable === undefined || budget.deleting || budgetTaken === true) return undefined;
     const voters = occupied.filter(({ member }) => quorum.status.voters?.includes(member.name));
@@ -44,9 +49,6 @@ export const protectLastEndpoint: Rule<Unlisted> = {
   deferOnFailure: () => true,
 };
 
-/** Undoes {@link protectLastEndpoint} while an operation or a suspension keeps {@link setBudget} from running. */
-export const lowerBudget = (s: ClusterState): Step | undefined => {
-  const step = isListed(s) ? setBudget.evaluate(s) : undefined;
-  const isLower = step?.do === 'SetBudget' && (step.minAvailable ?? 0) < (s.observed.budget?.minAvailable ?? 0);
-  return isLower ? step : undefined;
-};
+/** Undoes {@link protectLastEndpoint} while an operation keeps {@link setBudget} from running. */
+export const lowerBudget = (s: ClusterState): Step | undefined =>
+  isListed(s) ? lowerOnly(setBudget.evaluate(s), s) : undefined;

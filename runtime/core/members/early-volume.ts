@@ -49,6 +49,7 @@ export const provisionVolumeEarly = (s: ClusterState, learner: Slot | undefined)
 
 /** Deletes early volumes that no member will use, and placeholder Pods that are no longer needed. */
 export const deleteUnusedEarly: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const { early } = s.observed;
     if (early === undefined || early.volumes.length + early.placeholders.length === 0) return undefined;

@@ -5,6 +5,7 @@
 
 import { incarnationName } from '../../../api/names.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
+import { isReplacingData } from '../cluster/seeding-view.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { hasWrongData } from '../hash-check/hash-verdicts.ts';
@@ -14,8 +15,12 @@ import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/me
 import { isOutdated } from '../pods/outdated.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 
+/** A restore or recovery has taken the members out of service on purpose. */
+const unlessReplacingData: Rule['whileSuspended'] = (step, s) => (isReplacingData(s.quorum?.status) ? undefined : step);
+
 /** Removes a Pod from the client Service when its etcd restarts, until its identity is verified again. */
 export const closeToClients: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const pods = s.slots.flatMap(({ member }) =>
       member.pods.filter(
@@ -52,6 +57,7 @@ const stopCopy = (s: ClusterState): Step | undefined => {
 };
 
 export const stopWrongData: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const copy = stopCopy(s);
     if (copy !== undefined) return copy;
@@ -83,6 +89,7 @@ export const stopWrongData: Rule<Bootstrapped> = {
 };
 
 export const adoptRecords: Rule = {
+  whileSuspended: 'act',
   evaluate: (s) => {
     const { quorum, observed } = s;
     if (quorum === undefined)
@@ -150,6 +157,7 @@ export const pendingConfig = (s: ClusterState, slot: Slot): (ObjectName & { read
  * the current member list.
  */
 export const lockConfig: Rule<Bootstrapped> = {
+  whileSuspended: unlessReplacingData,
   evaluate: (s) => {
     const { operation } = s.quorum.status;
     const target = operation?.kind === 'AddMember' ? operation.target : undefined;
@@ -166,6 +174,7 @@ export const lockConfig: Rule<Bootstrapped> = {
 };
 
 export const openToClients: Rule<Bootstrapped> = {
+  whileSuspended: unlessReplacingData,
   evaluate: (s) => {
     const intact = s.occupied.filter((slot) => !hasWrongData(s, slot));
     const pods = intact.flatMap(({ pod, entry, identity, memberID, volume }) => {

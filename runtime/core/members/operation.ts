@@ -253,6 +253,7 @@ const maintainOtherMembers = (s: Bootstrapped, target: string): Step | undefined
 };
 
 export const continueChange: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const inFlight = s.quorum.status.operation;
     if (inFlight === undefined) return undefined;

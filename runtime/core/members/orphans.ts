@@ -48,6 +48,7 @@ const takeoverAdvice = (s: Listed): string =>
  * a voter.
  */
 export const unknownMembers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     // Rolling back a takeover only removes members, and must not be blocked by one that another EtcdCluster added.
     if (isTakeoverRolledBack(s)) return undefined;

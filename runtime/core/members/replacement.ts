@@ -30,6 +30,7 @@ import { isDown, leaderLast, moveMember, reportNoRoom } from './stand-in.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
 export const deleteLeftovers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     for (const { member, strayPods, strayVolumes } of s.slots) {
       const pods = leftovers(s, member, strayPods);
@@ -70,6 +71,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
 };
 
 export const replaceMember: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const all = replacements(s);
     const next = all.find(({ safe, isMove }) => safe && isMove !== true) ?? all.find(({ isMove }) => isMove);
@@ -100,6 +102,7 @@ export const replaceMember: Rule<Listed> = {
  * Reports why a member is not replaced. Follows `scale`, which adds the stand-in that a serving member waits for.
  */
 export const replacementBlocked: Rule<Listed> = {
+  whileSuspended: 'skip',
   about: 'BlockedReplacement',
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
@@ -139,6 +142,7 @@ const standInRecord = (s: Listed, { member }: Slot): SurgeRecords | undefined =>
 };
 
 export const scale: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { occupied } = s;
     const want = desiredSize(s);
@@ -197,6 +201,7 @@ export const scale: Rule<Listed> = {
  * EtcdQuorum yet.
  */
 export const returnUnusedSlot: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const soon = s.slots.filter((slot) => slot.incarnation === undefined && isUnwanted(s, slot));
     const [first] = soon.map((slot) => spareInMs(s, slot)).toSorted((a, b) => b - a);

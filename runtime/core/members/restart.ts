@@ -17,6 +17,7 @@ const holdsVolume = ({ volumes }: ObservedMember, { incarnation }: ObservedPod):
   volumes.some((volume) => volume.incarnation === incarnation && volume.deleting);
 
 export const pause: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isPaused(s)) return undefined;
     const [lastCopy] = s.slots.flatMap(({ member, memory }) =>
@@ -54,6 +55,7 @@ export const pause: Rule<Bootstrapped> = {
  * after a full outage.
  */
 export const recreatePods: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
     // A member whose EtcdMember was deleted is only restarted if the cluster has no quorum.

@@ -5,6 +5,7 @@ import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 const patchOf = ({ name, uid, labels }: ObservedUnlabelled) => ({ name, uid, labels, annotations: {} });
 
 export const labelAgain: Rule = {
+  whileSuspended: 'skip',
   evaluate: ({ observed: { unlabelled } }) => {
     if (unlabelled === undefined) return undefined;
     if (!unlabelled.known) {

@@ -5,6 +5,7 @@ import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { reportOnly, SUSPENDED } from '../cluster/suspension.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
 import { lostWithOldMembers, mayOldMembersHaveData } from '../takeover/quorum-loss.ts';
@@ -18,6 +19,15 @@ import {
   recoveryAdvice,
 } from './recovery-options.ts';
 import { lastKnownRevision } from './survivors.ts';
+
+const postponeRecovery: Rule['whileSuspended'] = (step) =>
+  step.do === 'BeginRecovery'
+    ? {
+        do: 'AskHuman',
+        reason: SUSPENDED.reason,
+        message: 'quorum is lost; remove spec.suspend to begin the confirmed recovery',
+      }
+    : reportOnly(step);
 
 /** The step that starts the recovery that the user has confirmed. */
 const beginRecoveryStep = (s: Bootstrapped, confirmation: Extract<Confirmation, { is: 'given' }>): Step | undefined => {
@@ -43,6 +53,7 @@ const beginRecoveryStep = (s: Bootstrapped, confirmation: Extract<Confirmation, 
 
 /** Applies if no member has a Pod or volume with data any more. */
 export const dataLost: Rule<Unlisted> = {
+  whileSuspended: postponeRecovery,
   about: 'DataLost',
   evaluate: (s) => {
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
@@ -120,6 +131,7 @@ const copiedCluster = (s: ClusterState, confirmation: Confirmation): Step | unde
 };
 
 export const quorumLost: Rule<Unlisted> = {
+  whileSuspended: postponeRecovery,
   about: 'QuorumLost',
   evaluate: (s) => {
     const duringTakeover = lostWithOldMembers(s);
@@ -178,6 +190,7 @@ export const quorumLost: Rule<Unlisted> = {
 };
 
 export const waitForMemberList: Rule<Unlisted> = {
+  whileSuspended: 'report',
   about: 'MemberList',
   evaluate: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),

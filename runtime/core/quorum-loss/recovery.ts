@@ -317,6 +317,7 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
 };
 
 export const recoverQuorum: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   about: 'Recovery',
   evaluate: (s) => {
     const { quorum, observed } = s;
@@ -347,6 +348,7 @@ export const recoverQuorum: Rule<Bootstrapped> = {
  * data that exists only on one of them.
  */
 export const deleteLostVolumes: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum, observed, occupied } = s;
     if (quorum.status.operation !== undefined) return undefined;

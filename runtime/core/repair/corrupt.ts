@@ -105,6 +105,7 @@ const holdAddition = (s: ClusterState, missing: readonly string[]): Step | undef
     : undefined;
 
 export const clearCorruptAlarm: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const alarms = activeAlarms(s).filter(({ alarm }) => alarm === 'CORRUPT');
     if (alarms.length === 0) return containDifference(s);

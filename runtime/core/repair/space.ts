@@ -115,6 +115,7 @@ const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => 
 };
 
 export const clearSpaceAlarm: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
     if (spaceAlarms(s).length === 0) return undefined;
@@ -152,6 +153,7 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
  * Requests manual action. Follows all rules that could help, so that it never blocks a rollout that raises the quota.
  */
 export const spaceExhausted: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (spaceAlarms(s).length === 0) return undefined;
     const all = measureVoters(s) ?? [];

@@ -6,8 +6,8 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { isAddress, urlHost } from '../../../api/hosts.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { isReplacingData } from '../certificates/passwords.ts';
 import { knownOr } from '../cluster/fact.ts';
+import { isReplacingData } from '../cluster/seeding-view.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { covers, inUseOf, type ObservedLeaf } from '../cluster/trust.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';

@@ -20,6 +20,7 @@ import {
 import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
+import { currentSeeding } from '../cluster/seeding-view.ts';
 import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
 import { currentDifference, describeDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
@@ -172,15 +173,13 @@ const blockedPodReport = (
   return report(phase, 'ContainerNotCreated', `Pod ${pod.name} is scheduled but etcd has not started; ${why}`, true);
 };
 
-const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']);
-
 /**
  * Reports a problem with the member's node, or undefined if the node is ready. A member that is being restored is not
  * replaced in the usual way, so its message comes from the operation.
  */
 const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
-  const { kind = '', target, incarnation } = s.quorum?.status.operation ?? {};
-  const isRestoring = RESTORING.has(kind) && target === slot.member.name && incarnation === slot.incarnation;
+  const seeding = currentSeeding(s.quorum?.status);
+  const isRestoring = seeding?.target === slot.member.name && seeding.incarnation === slot.incarnation;
   const loss = isRestoring ? seedNodeLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
   if (loss === undefined) return undefined;
   const message = isRestoring ? loss.why : loss.message;

@@ -17,10 +17,10 @@ import { unknown } from '../cluster/fact.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { endOperation } from '../members/end-operation.ts';
 import { plan } from '../plan.ts';
+import { eventForStep } from '../step-traits.ts';
 import { memberReport } from './member-report.ts';
 import { quorumStatus } from './report.ts';
 import type { Cause } from './status-input.ts';
-import { eventForStep } from './step-events.ts';
 
 const reportOf = (notation: string): ReturnType<typeof memberReport> => {
   const { clusterState } = plan(parseObserved(notation));

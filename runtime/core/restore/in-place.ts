@@ -243,6 +243,7 @@ const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
 
 /** Runs before the certificate and password rules, so that a bad certificate cannot prevent a rollback. */
 export const restoreInPlace: Rule<Recorded> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { restoring, operation } = s.quorum.status;
     if (s.clusterID === undefined) return undefined;
@@ -373,6 +374,7 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
  * is running.
  */
 export const prepareRestore: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum, clusterID, observed } = s;
     const { restoring } = quorum.status;

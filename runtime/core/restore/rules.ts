@@ -180,6 +180,7 @@ const startRestoredMember = (s: Unbootstrapped, restore: Restore, location: Stor
 };
 
 export const formFromSnapshot: Rule<Unbootstrapped> = {
+  whileSuspended: 'skip',
   about: 'RestoreAtStart',
   evaluate: (s) => {
     const { operation } = s.quorum.status;

@@ -2,10 +2,12 @@
  * Starts the takeover of an existing etcd cluster by checking that cluster and obtaining the user's confirmation. The
  * `scale` rule then adds the new members, and `removeOldMembers` removes the old ones.
  */
+
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isListed, type Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
+import { reportOnly } from '../cluster/suspension.ts';
 import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
 import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
@@ -79,6 +81,8 @@ const isResuming = ({ quorum: { spec, status }, observed: { retained } }: Record
     retained.value.some(({ of }) => of !== undefined && of.clusterID === spec.takeover?.clusterID));
 
 export const takeOver: Rule<Recorded> = {
+  // With a cluster ID, it only writes a lost record again, without which the old members could not be observed.
+  whileSuspended: (step, s) => (step.do === 'BeginTakeover' && s.clusterID !== undefined ? step : reportOnly(step)),
   evaluate: (s) => {
     const { spec, status } = s.quorum;
     if (status.takingOver !== undefined)

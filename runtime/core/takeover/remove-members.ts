@@ -57,6 +57,7 @@ export const beginOldMemberRemoval = ({ id, name }: Pick<EtcdMember, 'id' | 'nam
 
 /** Removes the old members one at a time. */
 export const removeOldMembers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (s.quorum.spec.replicas === 0 && hasOldMembers(s) && !isTakeoverRolledBack(s)) {
       return {

@@ -16,6 +16,7 @@ import { isDown, isOutOfMemory, oldStatefulSet, type StatefulSetMember, stateful
 
 /** The StatefulSet creates its Pods without this cluster's labels, so each new Pod is verified before it gets clients. */
 export const labelOldPods: Rule<Recorded> = {
+  whileSuspended: 'act',
   deferOnFailure: () => true,
   evaluate: (s) => {
     if (oldStatefulSet(s) === undefined) return undefined;
@@ -51,6 +52,7 @@ const describeFailure = (s: ClusterState, member: StatefulSetMember): string | u
 };
 
 export const removeFailedOldMember: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isRemovalRequested(s)) return undefined;
     for (const member of statefulSetMembers(s)) {
@@ -63,6 +65,7 @@ export const removeFailedOldMember: Rule<Listed> = {
 
 /** The Pods of removed members crash-loop, and on emptied volumes they could bootstrap a second cluster. */
 export const scaleDownStatefulSet: Rule<Listed> = {
+  whileSuspended: 'skip',
   deferOnFailure: () => true,
   evaluate: (s) => {
     const statefulSet = oldStatefulSet(s);
@@ -78,6 +81,7 @@ export const scaleDownStatefulSet: Rule<Listed> = {
 
 /** Polls, because no watch reports a Pod that the StatefulSet has recreated without this cluster's labels. */
 export const waitForAdoptedMembers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isAdopted(s)) return undefined;
     if (hasCorruptAlarm(s)) {

@@ -8,6 +8,7 @@ import { isHealthyVoter, type Listed } from '../cluster/state.ts';
 import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './rollout.ts';
 
 export const downgrade: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum } = s;
     if (quorum.status.operation !== undefined) return undefined;

@@ -26,6 +26,7 @@ const successor = (s: ClusterState): Slot | undefined => {
  * leadership itself once its client streams are closed. If no other member is eligible, the leader stays.
  */
 export const moveLeaderOffNode: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const leader = s.occupied.find((slot) => isLeader(s, slot));
     if (leader?.memberID === undefined || leader.pod === undefined || leader.pod.deleting) return undefined;

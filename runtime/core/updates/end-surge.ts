@@ -78,6 +78,7 @@ const forgetLackOfRoom = (s: Listed, surge: Surge): Step | undefined => {
  * a successor, the stand-in stays in its place.
  */
 export const abandonSurge: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const { surge, operation } = s.quorum.status;
     if (surge === undefined || !isListed(s) || (operation?.kind ?? 'AddMember') !== 'AddMember') return undefined;
@@ -101,6 +102,7 @@ export const abandonSurge: Rule<Bootstrapped> = {
 };
 
 export const removeStandIn: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const standIn = findStandIn(s);
     if (standIn === undefined || Object.values(IS_PENDING).some((isPending) => isPending(s))) return undefined;

@@ -61,6 +61,7 @@ const annotationPatch = (s: Listed, slot: Slot): Readonly<Record<string, string 
 };
 
 export const annotateForAutoscalers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const pods = s.occupied.flatMap((slot) => {
       const annotations = annotationPatch(s, slot);

@@ -11,6 +11,7 @@ import { volumesToGrow } from './volume-expansion.ts';
  * expansion does not block them.
  */
 export const growFullVolume: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) =>
     s.occupied.some(
       ({ pod }) =>

@@ -6,6 +6,7 @@ import { canLead } from './drain.ts';
 
 /** A leadership transfer is an election, so the request waits until every member can vote. */
 export const moveLeaderOnRequest: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const chosen = s.occupied.find((slot) => slot.member.leadRequested === true && canLead(slot));
     if (chosen?.memberID === undefined || s.leaderID === undefined || !s.occupied.every(isHealthyVoter))

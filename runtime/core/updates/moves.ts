@@ -58,6 +58,7 @@ const beginRebalance = (s: Listed): Step | undefined => {
 };
 
 export const moveMembers: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const shortfall = volumeShortfall(s);
     if (shortfall !== undefined) return { do: 'AskHuman', reason: 'ReplacementHeld', message: shortfall };

@@ -21,10 +21,10 @@ import {
 import { volumeShortfall } from './volume-replacement.ts';
 
 /** If a spec change has stopped a member, the next change repairs it without waiting for the kubelet's back-off. */
-export const remakeOutdatedPods: Rule<Bootstrapped> = { evaluate: deleteStoppedOutdatedPods };
+export const remakeOutdatedPods: Rule<Bootstrapped> = { whileSuspended: 'skip', evaluate: deleteStoppedOutdatedPods };
 
 /** Writes labels and annotations in place. No Pod restarts, so this rule does not wait for unhealthy members. */
-export const writeMetadata: Rule<Listed> = { evaluate: metadataToWrite };
+export const writeMetadata: Rule<Listed> = { whileSuspended: 'skip', evaluate: metadataToWrite };
 
 /**
  * Transfers leadership before the leader restarts. A terminating etcd first waits about ten seconds for its open client streams and
@@ -42,6 +42,7 @@ const transferLeadership = (s: Listed, slot: Slot, restarts: ObjectName): Step |
  * Restarts a member only while all are serving, so the rollout stops if the first updated member does not come back.
  */
 export const rollOut: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
     // A Pod can be ready and labelled as a voter yet unresponsive, in which case its vote may be missing.
@@ -90,6 +91,7 @@ export const rollOut: Rule<Listed> = {
 };
 
 export const waitForMembers: Rule<Listed> = {
+  whileSuspended: 'report',
   about: 'StartingMembers',
   evaluate: (s) => {
     const late = s.occupied.filter((slot) => !slot.serving);

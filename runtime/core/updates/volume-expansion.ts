@@ -40,7 +40,7 @@ export const smallestUnexpandedSize = (s: ClusterState): string | undefined =>
     .toSorted(compare)[0];
 
 /** Runs late, so that a StorageClass that does not support expansion does not block other rules. */
-export const growVolumes: Rule<Listed> = { evaluate: volumesToGrow };
+export const growVolumes: Rule<Listed> = { whileSuspended: 'skip', evaluate: volumesToGrow };
 
 const isExpanding = (slot: Slot): boolean =>
   targetSizeIfSmaller(slot, slot.volume?.requested) === undefined &&
@@ -63,6 +63,7 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
 };
 
 export const waitForVolumes: Rule<Listed> = {
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const staying = s.occupied.filter((slot) => !needsNewVolume(s, slot));
     const [failure] = staying.flatMap((slot) => expansionFailure(s, slot) ?? []);

@@ -1,0 +1,58 @@
+/** What the controller remembers between reconciles. It must work correctly after losing all of it in a restart. */
+import type { History, Observed, WrittenEntries } from '../core/cluster/observed.ts';
+import type { KubeObject, Stored } from '../ports/kube.ts';
+
+export type Memory = {
+  /**
+   * The highest revision that this process has observed for each incarnation. It is written to the volume as the
+   * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
+   * the data.
+   */
+  readonly revisions: Map<string, bigint>;
+  /** The last revision that this process observed for each cluster, by `clusterKey`. Reported on quorum loss. */
+  readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
+  /** The uncompacted history of each cluster, by `clusterKey`, and when to repeat a sample that failed. */
+  readonly histories: Map<string, { readonly history: History | undefined; readonly retryAt?: number }>;
+  /**
+   * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
+   * to unblock them.
+   */
+  readonly unresponsive: Map<string, WrittenEntries>;
+  /**
+   * The cached authentication status of each cluster and when it was fetched, by `clusterKey`. The query goes
+   * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
+   */
+  readonly authStatusCache: Map<string, { readonly at: number; readonly enabled: boolean }>;
+  /**
+   * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
+   * arrives, so without this set a rollout would see every member serving and restart the next one too early.
+   */
+  readonly deleted: Set<string>;
+  /** When provisioning the next volume early last failed for an EtcdMember. */
+  readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
+};
+
+export const createMemory = (): Memory => ({
+  revisions: new Map(),
+  lastSeen: new Map(),
+  histories: new Map(),
+  unresponsive: new Map(),
+  authStatusCache: new Map(),
+  deleted: new Set(),
+  earlyVolumeFailedAt: new WeakMap(),
+});
+
+export const forgetCluster = ({ lastSeen, histories, authStatusCache }: Memory, key: string): void => {
+  for (const byCluster of [lastSeen, histories, authStatusCache]) byCluster.delete(key);
+};
+
+const MAX_TRACKED_DELETIONS = 2_000;
+
+export const rememberDeletion = ({ deleted }: Memory, uid: string): void => {
+  deleted.add(uid);
+  // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
+  for (const old of deleted) {
+    if (deleted.size <= MAX_TRACKED_DELETIONS) break;
+    deleted.delete(old);
+  }
+};
