@@ -1,6 +1,6 @@
 /**
- * Static checks: types, lint and format, generated files, and imports. The steps run in parallel and to completion, and
- * the check fails if any of them fails.
+ * Static checks: types, lint and format, generated files, unused code and imports. The steps run in parallel and to
+ * completion, and the check fails if any of them fails.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -39,6 +39,8 @@ const steps: Record<string, () => Promise<Outcome>> = {
   // Warnings fail the check. Suppress a false positive with a comment in the code.
   lint: command(binary('biome'), 'check', '--error-on-warnings', root),
   generated: command(process.execPath, join(root, 'scripts/generate.ts'), '--check'),
+  // knip.json lists the files that are started by path instead of being imported.
+  unused: command(process.execPath, binary('knip')),
   imports: async () => {
     const found = await allWrongImports(root);
     return { ok: found.length === 0, output: found.join('\n') };

@@ -13,11 +13,14 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-      # Runs npm test and npm run test:integration, whose local cluster needs root. Releases also run the variants.
-      - run: sudo env "PATH=$PATH" .ci/run ${{ startsWith(github.ref, 'refs/tags/') && '--variants' || '' }}
+      # Runs npm test and npm run test:integration, whose local cluster needs root.
+      - run: sudo env "PATH=$PATH" .ci/run
+  verify:
+    if: startsWith(github.ref, 'refs/tags/')
+    uses: ./.github/workflows/verify.yaml
   release:
     if: startsWith(github.ref, 'refs/tags/')
-    needs: test
+    needs: [test, verify]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
@@ -29,6 +32,11 @@ jobs:
       DOWNLOADS: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+        with:
+          pattern: verify-*
+          merge-multiple: true
+          path: build/verify
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring skopeo
       - run: skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
       - run: npm run release -- --tag "$GITHUB_REF_NAME" --prefix "$PREFIX" --downloads "$DOWNLOADS" --push

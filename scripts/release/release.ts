@@ -2,6 +2,7 @@
  * `npm run release` writes all release files into one directory: images, Helm chart, manifests, `kubectl etcd`, SBOM,
  * release notes and checksums. The output is reproducible.
  */
+import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -38,7 +39,7 @@ async function writePlugin(downloads: string): Promise<void> {
   await write('kubectl-etcd-krew.yaml', krewManifest(archives, downloads));
 }
 
-const { prefix, downloads, push, tag } = new Command('release')
+const { prefix, downloads, push, tag, unverified } = new Command('release')
   .description('Writes all files of a release into dist/.')
   .option('--prefix <registry/path>', 'registry and path from which clusters pull the images', imagePrefix)
   .option(
@@ -48,11 +49,19 @@ const { prefix, downloads, push, tag } = new Command('release')
   )
   .option('--tag <tag>', 'the Git tag of this commit, which must match the version in package.json')
   .option('--push', 'push the images and the chart to --prefix with skopeo, which must be installed and logged in')
+  .option('--unverified', 'build even though npm run verify has not passed on this commit')
   .parse()
-  .opts<{ prefix: string; downloads: string; push?: true; tag?: string }>();
+  .opts<{ prefix: string; downloads: string; push?: true; tag?: string; unverified?: true }>();
 
 if (tag !== undefined && tag !== release) {
   throw new Error(`the tag is ${tag}, and package.json has version ${version}: correct one of them`);
+}
+if (!unverified) {
+  const { status } = spawnSync(process.execPath, [join(root, 'test/verify/cli.ts'), '--status'], { stdio: 'inherit' });
+  if (status !== 0) {
+    console.error('This commit is not verified. Run npm run verify, or add --unverified to build it anyway.');
+    process.exit(1);
+  }
 }
 // Leftover images from an earlier run would mask differences in this one.
 for (const path of [directory, scratch]) await rm(path, { recursive: true, force: true });

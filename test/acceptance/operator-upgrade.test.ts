@@ -16,15 +16,15 @@ import { eventually } from '../e2e/eventually.ts';
 import { allKinds, onSameCluster, type TestNamespace } from '../e2e/namespace.ts';
 import { readClientTls, type SecureTraffic, secureTraffic } from '../e2e/secure-traffic.ts';
 import {
+  CHART_RELEASES,
   FIRST_RELEASE,
   freshCluster,
   helm,
   installChart,
   installFirstRelease,
   onlyLocal,
-  publishPreviousRelease,
+  publishEarlierRelease,
   publishThisCommit,
-  RELEASE_BEFORE,
   runningImages,
   timeout,
 } from './releases.ts';
@@ -153,12 +153,10 @@ test(`upgrading from ${FIRST_RELEASE} with kubectl does not disrupt ten clusters
   });
 });
 
-test(
-  `upgrading from ${RELEASE_BEFORE} with Helm and rolling back does not disrupt ten clusters`,
-  onlyLocal,
-  async (t) => {
+for (const commit of CHART_RELEASES)
+  test(`upgrading from ${commit} with Helm and rolling back does not disrupt ten clusters`, onlyLocal, async (t) => {
     const ns = await freshCluster('cert-manager', 's3');
-    const [older, newer] = [await publishPreviousRelease(), await publishThisCommit()];
+    const [older, newer] = [await publishEarlierRelease(commit), await publishThisCommit()];
     await installChart(ns.cluster, older);
     await runningImages(ns);
     const names = await createTenClusters(ns);
@@ -169,5 +167,4 @@ test(
       rollback: () => helm(ns.cluster, 'rollback', 'etcd-operator'),
     };
     await assertNoDisruption({ ns, t }, names, changes, () => listComposedResources(ns));
-  },
-);
+  });

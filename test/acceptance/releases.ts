@@ -21,8 +21,9 @@ import { down, up } from '../cluster/lifecycle.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { allKinds, reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
-/** The commit of the previous release. Update it after each release (docs/design/packaging.md#upgrade-tests). */
 export const RELEASE_BEFORE = 'cf96cb24';
+/** The commits of the releases that have a Helm chart. Add each new one (docs/design/packaging.md#upgrade-tests). */
+export const CHART_RELEASES = ['2a6264e', RELEASE_BEFORE];
 /** This release has no Helm chart, and its members use the oldest Pod template. */
 export const FIRST_RELEASE = 'eefc313';
 
@@ -92,9 +93,9 @@ async function publishRelease(commit: string): Promise<Published> {
   };
 }
 
-/** @returns the Helm arguments that select the previous release's chart and images */
-export async function publishPreviousRelease(): Promise<string[]> {
-  const { directory, runtime, functionPackage } = await publishRelease(RELEASE_BEFORE);
+/** @returns the Helm arguments that select an earlier release's chart and images */
+export async function publishEarlierRelease(commit: string): Promise<string[]> {
+  const { directory, runtime, functionPackage } = await publishRelease(commit);
   return [join(directory, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
 }
 

@@ -10,7 +10,7 @@ import {
   freshCluster,
   installChart,
   onlyLocal,
-  publishPreviousRelease,
+  publishEarlierRelease,
   publishThisCommit,
   RELEASE_BEFORE,
   runningImages,
@@ -79,7 +79,7 @@ const timeRelease = async (ns: TestNamespace, chart: readonly string[]): Promise
 export const benchResize = async (): Promise<Measurement[]> => {
   assert.equal(onlyLocal.skip, false, 'the resize benchmark runs only on the local cluster');
   const ns = await freshCluster();
-  const before = await timeRelease(ns, await publishPreviousRelease());
+  const before = await timeRelease(ns, await publishEarlierRelease(RELEASE_BEFORE));
   const after = await timeRelease(ns, await publishThisCommit());
   return CHANGES.flatMap(({ from, to, goal, was }, index) => {
     const [old = Number.NaN, value = Number.NaN] = [before[index], after[index]];

@@ -9,8 +9,7 @@ import { adminKubeconfig, nodeNames, registryAddress } from './layout.ts';
 import { status, type UpOptions, up } from './lifecycle.ts';
 import { importImages } from './node.ts';
 
-export { ensureEtcd } from '../../scripts/lib/builds.ts';
-export { CommandFailed, type CommandOptions, run } from '../../scripts/lib/command.ts';
+export { CommandFailed, type CommandOptions } from '../../scripts/lib/command.ts';
 export type { OptionalAddon } from './addons.ts';
 export { s3 } from './addons.ts';
 export type { Faults } from './faults.ts';

@@ -36,7 +36,7 @@ export type Part = {
 };
 
 /** Suites that belong to neither level, by the name of their npm script. */
-export const longSuites: Readonly<Record<string, FileSet>> = {
+export const longSuites: Readonly<Record<'acceptance' | 'gitops', FileSet>> = {
   acceptance: { include: ['test/acceptance/*.test.ts'] },
   gitops: { include: ['test/gitops/*.test.ts'] },
 };

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { run } from '../../scripts/lib/command.ts';
+import { readCheckout, runRemaining, summarize } from './record.ts';
+import { listSuites } from './suites.ts';
+
+const createRepository = async (t: TestContext) => {
+  const { path, remove } = await mkdtempDisposable(join(tmpdir(), 'verify-'));
+  t.after(remove);
+  const git = (...args: string[]) =>
+    run(['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], {
+      cwd: path,
+      env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null' },
+    });
+  await git('init');
+  await writeFile(join(path, '.gitignore'), 'build/');
+  await git('add', '.');
+  return async () => {
+    await git('commit', '--allow-empty', '--message=Change');
+    return readCheckout(path);
+  };
+};
+
+const suite = (name: string, ...scripts: string[]) => ({ name, commands: scripts.map((script) => ['-e', script]) });
+const [PASS, FAIL] = ['0', 'process.exit(1)'];
+const quiet = () => undefined;
+
+test('only suites that have not passed on this commit run again', async (t) => {
+  const commit = await createRepository(t);
+  const checkout = await commit();
+  const first = [suite('a', FAIL, PASS), suite('b', PASS)];
+  await runRemaining(checkout, first, quiet);
+  const partial = await summarize(checkout, first);
+  assert.match(partial.table, /a \| failed.*b \| passed/s);
+  assert.equal(partial.isComplete, false);
+
+  const second = [suite('a', PASS), suite('b', FAIL)];
+  await runRemaining(checkout, second, quiet);
+  const complete = await summarize(checkout, second);
+  assert.match(complete.table, /a \| passed \| \d+ \| 2 .*b \| passed \| \d+ \| 1 /s);
+  assert.equal(complete.isComplete, true);
+  assert.equal((await summarize(await commit(), second)).isComplete, false);
+});
+
+test('no result is recorded if the files change meanwhile', async (t) => {
+  const checkout = await (await createRepository(t))();
+  const suites = [suite('a', 'fs.writeFileSync("edited", "")')];
+  await assert.rejects(runRemaining(checkout, suites, quiet), /Commit or stash/);
+  assert.match((await summarize(checkout, suites)).table, /not run/);
+});
+
+test('no two suites share a record', () => {
+  const names = listSuites().map(({ name }) => name);
+  assert.deepEqual([...new Set(names)], names);
+});

@@ -1,0 +1,24 @@
+/** The suites that a release has to pass, in the order in which they run. */
+import { basename } from 'node:path';
+import { oldestKubernetes } from '../../scripts/lib/versions.ts';
+import { findFiles, longSuites, parts } from '../runner/suites.ts';
+
+export type Suite = {
+  readonly name: string;
+  /** Arguments for Node.js. The suite fails at the first command that does. */
+  readonly commands: readonly (readonly string[])[];
+  readonly env?: NodeJS.ProcessEnv;
+};
+
+const acceptance = (name: string): Suite => ({ name, commands: [['test/acceptance/cli.ts', name]] });
+
+export const listSuites = (): readonly Suite[] => [
+  ...[...new Set(parts.map(({ name }) => name))].map((name) => ({
+    name,
+    commands: [['test/run.ts', '--variants', name]],
+  })),
+  // The GitOps tests use whichever operator is installed.
+  { name: 'gitops', commands: [['test/cluster/cli.ts', 'install'], ['test/gitops/cli.ts']] },
+  ...findFiles(longSuites.acceptance).map((file) => acceptance(basename(file, '.test.ts'))),
+  { ...acceptance('install'), name: 'install-oldest', env: { ETCD_OPERATOR_KUBERNETES: oldestKubernetes } },
+];
