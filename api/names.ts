@@ -379,3 +379,7 @@ export const DEFAULT_IMAGE_REPOSITORY = 'quay.io/coreos/etcd';
 
 /** The user and group ID of the operator's images and, by default, of its Pods. */
 export const NON_ROOT_ID = 65532;
+
+export const ZONE_LABEL = 'topology.kubernetes.io/zone';
+
+export const isClusterID = (text: string): boolean => /^[0-9a-f]{1,16}$/.test(text);

@@ -30,6 +30,10 @@ spec:
         - {name: VERSION, type: string, jsonPath: .status.version, description: Running etcd version.}
         - {name: LEADER, type: string, jsonPath: .status.leader, description: Current leader.}
         - {name: PHASE, type: string, jsonPath: .status.phase, description: Summary of the cluster's state.}
+        - name: BACKUP
+          type: string
+          jsonPath: .status.conditions[?(@.type=="BackupHealthy")].reason
+          description: State of the backups. Empty without spec.backup.
         - {name: CLUSTER ID, type: string, priority: 1, jsonPath: .status.clusterID, description: etcd cluster ID.}
       schema:
         openAPIV3Schema:

@@ -9,5 +9,6 @@ resources:
   - certificate-policy.yaml
   - claim-policy.yaml
   - deletion-policy.yaml
+  - size-policy.yaml
   - deployment.yaml
   - ../../runtime/crds

@@ -26,6 +26,7 @@ import {
   PEER_TLS_VOLUME,
   PORTS,
   peerServiceName,
+  ZONE_LABEL,
 } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isEqual, sum } from '../../api/util/quantity.ts';
@@ -116,7 +117,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
     })) ?? [
       {
         maxSkew: 1,
-        topologyKey: 'topology.kubernetes.io/zone',
+        topologyKey: ZONE_LABEL,
         // With DoNotSchedule a member could stay pending indefinitely, which is worse than two members in one zone.
         whenUnsatisfiable: 'ScheduleAnyway',
         labelSelector: { matchLabels: memberSelector(cluster.name) },

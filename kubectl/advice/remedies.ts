@@ -329,6 +329,13 @@ const GROUPS = [
   { reasons: ['RepairDelayed'], suggest: describePod, page: DATA },
   { reasons: ['ForeignMembers'], suggest: inspectForeignObjects, page: UNEXPECTED_MEMBERS },
   { reasons: ['TakeoverBlocked', 'TakeoverConsent'], suggest: editField('takeover'), page: 'docs/guides/migration.md' },
+  {
+    reasons: ['StatefulSetScaledUp'],
+    suggest: (_subject, kubectl) => [
+      { purpose: 'check what manages the StatefulSet', command: kubectl('get statefulsets --show-labels') },
+    ],
+    page: 'docs/guides/adoption.md',
+  },
   { reasons: ['NameTaken'], suggest: freeNames, page: 'docs/runbooks/change-stuck.md' },
   {
     reasons: ['BudgetTaken'],

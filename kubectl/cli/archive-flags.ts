@@ -1,6 +1,7 @@
 /** Validates the flags that select a point in a continuous backup. */
 import type { ArchiveTarget } from '../../api/backup/archive.ts';
-import { isClusterID, isRevision } from '../cluster/archive.ts';
+import { isClusterID } from '../../api/names.ts';
+import { isRevision } from '../cluster/archive.ts';
 import { parseTime, TIME_FORMATS } from '../util/time-argument.ts';
 import { CommandError } from './command-error.ts';
 

@@ -2,7 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ArchiveStatus, ArchiveWindow } from '../../api/backup/archive.ts';
-import { LABELS } from '../../api/names.ts';
+import { isClusterID, LABELS } from '../../api/names.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 export const ARCHIVE_GUIDE = 'docs/guides/continuous-backup.md';
@@ -39,8 +39,6 @@ export const isArchiverOf =
   (cluster: string) =>
   ({ metadata: { labels = {} } = {} }: Pod): boolean =>
     labels[LABELS.snapshotOf] === cluster && LABELS.archiver in labels;
-
-export const isClusterID = (text: string): boolean => /^[0-9a-f]{1,16}$/.test(text);
 
 export const isRevision = (text: string): boolean => /^[1-9]\d{0,14}$/.test(text);
 

@@ -2,8 +2,8 @@
 
 import type { StoredBackups, StoredHistory } from '../../api/backup/histories.ts';
 import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
+import { isClusterID } from '../../api/names.ts';
 import { isList, isRecord, isString } from '../util/fields.ts';
-import { isClusterID } from './archive.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
 export type ListedHistory = StoredHistory & {

@@ -23,7 +23,12 @@ const MIN_UPDATE_INTERVAL_IN_OPERATION_MS = 20_000;
 export const STALE_READ_ERRORS = ['Conflict', 'NotFound', 'AlreadyExists'] as const;
 export const STALE_READ_REQUEUE_MS = 100;
 /** The reasons for Degraded that concern the whole cluster rather than one member. */
-const CLUSTER_WIDE_REASONS = new Set<string>(['BudgetTaken', 'ForeignMembers', 'HistoryGrowing'] satisfies Reason[]);
+const CLUSTER_WIDE_REASONS = new Set<string>([
+  'BudgetTaken',
+  'ForeignMembers',
+  'HistoryGrowing',
+  'StatefulSetScaledUp',
+] satisfies Reason[]);
 
 /** What earlier reconciles of the cluster have written. */
 export type StatusHistory = {

@@ -244,7 +244,21 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },
-  'lockConfig, openToClients': { free: 'a member is opened to clients only once its own configuration is locked' },
+  'lockConfig, secureNewCluster': { free: 'the second waits for a member whose configuration is locked' },
+  'secureNewCluster, openToClients': {
+    both: () => {
+      const started = locked(observed(...SINGLE_MEMBER, voter(0, 'running ready')));
+      const config = started.members[0]?.pods[0]?.config?.replaceAll('http:', 'https:');
+      const spec = { auth: { enabled: true, rootCredentialsSecretName: 'root' } };
+      return {
+        ...withQuorum(withPod(started, 0, { config, templateHash: 'other', restartHash: 'other' }), {
+          spec,
+          status: { phase: 'Bootstrapping' },
+        }),
+        auth: { password: { known: true }, kept: known('missing'), accepted: 'password', enabled: known(false) },
+      };
+    },
+  },
 
   'protectLastEndpoint, dataLost': { free: 'a cluster that has lost its data has no endpoint to protect' },
   'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },

@@ -10,7 +10,7 @@
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { formCluster } from './bootstrap/rules.ts';
-import { checkPassword, configureAuth } from './certificates/passwords.ts';
+import { checkPassword, configureAuth, secureNewCluster } from './certificates/passwords.ts';
 import {
   collectCaChanges,
   copyGatewayCertificate,
@@ -165,6 +165,8 @@ export const PHASES: readonly Phase[] = [
     recreatePods,
     // openToClients only accepts members whose configuration is locked.
     lockConfig,
+    // openToClients would let clients in without a login.
+    secureNewCluster,
     // Clients cannot connect until this rule has run, so it precedes all slower rules.
     openToClients,
   }),

@@ -868,6 +868,7 @@ describe('status', () => {
       'VERSION',
       'LEADER',
       'PHASE',
+      'BACKUP',
       'SYNCED',
       'READY',
       'COMPOSITION',

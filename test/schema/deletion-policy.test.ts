@@ -39,6 +39,7 @@ const remove = (name: string, propagationPolicy?: string, as = USER): Promise<Ap
 before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
+  await server.kubectl('apply', '-f', join(root, 'deploy/runtime/size-policy.yaml'));
   await server.kubectl('apply', '-f', join(root, 'deploy/runtime/deletion-policy.yaml'));
   // The API server reloads policies once a second, possibly while kubectl is still applying them, so wait for the last
   // one.
@@ -142,6 +143,20 @@ for (const [storage, warning] of [
     assert.match(warnings, warning ?? /^$/);
   });
 }
+
+test('a storage size of a few bytes is accepted with a warning', async () => {
+  for (const [size, warns] of [
+    [8, true],
+    ['512m', true],
+    ['8Gi', false],
+    [8_000_000_000, false],
+    [undefined, false],
+  ] as const) {
+    const object = { ...KIND, metadata: { name: 'sized' }, spec: { version: '3.6.16', storage: { size } } };
+    const { code, warnings } = await server.request('POST', `${CLUSTERS}?dryRun=All`, object);
+    assert.deepEqual([code, warnings.includes('check its unit')], [201, warns], String(size));
+  }
+});
 
 test('deleting an EtcdCluster that waits for a final snapshot warns only if none can be taken', async () => {
   for (const [propagation, overrides, warning] of [

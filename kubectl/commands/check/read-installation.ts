@@ -1,7 +1,7 @@
 /** Reads the inputs of `check`: the Kubernetes cluster, Crossplane and the operator's installed components. */
 
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
-import { API_VERSION, GROUP, VERSION } from '../../../api/names.ts';
+import { API_VERSION, GROUP, VERSION, ZONE_LABEL } from '../../../api/names.ts';
 import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import type { Connection } from '../../cli/command.ts';
@@ -118,10 +118,7 @@ export const readPrerequisites = async (
     }),
     all(deployments, (found) => found.map(observedDeployment), 'app=crossplane'),
     all(resources.storageclasses, (found) => found),
-    all(
-      resources.nodes,
-      (found) => new Set(found.map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/zone'])).size,
-    ),
+    all(resources.nodes, (found) => new Set(found.map(({ metadata }) => metadata.labels?.[ZONE_LABEL])).size),
     one(coreDNS, (found) => domainIn(found?.data?.Corefile ?? '')),
     readIsAdmin(connection),
   ]);

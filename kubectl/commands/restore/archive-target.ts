@@ -1,9 +1,10 @@
 /** Compares the target of a point-in-time recovery with what is known about the archive. */
 import { type ArchiveTarget, type ArchiveWindow, MAX_REPORTED } from '../../../api/backup/archive.ts';
+import { isClusterID } from '../../../api/names.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { Refusal } from '../../advice/progress.ts';
-import { ARCHIVE_GUIDE, earlierHistories, isClusterID, isRevision, observedArchive } from '../../cluster/archive.ts';
+import { ARCHIVE_GUIDE, earlierHistories, isRevision, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { contentsOf, type StoreListing } from '../../cluster/stored.ts';
 import { shellQuote } from '../../util/shell-quote.ts';

@@ -7,14 +7,14 @@ import type { ArchiveTarget, ArchiveWindow } from '../../../api/backup/archive.t
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { API_VERSION, GROUP } from '../../../api/names.ts';
+import { API_VERSION, GROUP, isClusterID } from '../../../api/names.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
-import { ARCHIVING_SUSPENDED, isArchiveSuspended, isClusterID, observedArchive } from '../../cluster/archive.ts';
+import { ARCHIVING_SUSPENDED, isArchiveSuspended, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { backupDestination, contentsOf, type StoreListing } from '../../cluster/stored.ts';

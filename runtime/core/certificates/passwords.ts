@@ -1,5 +1,5 @@
 /**
- * Enables etcd authentication once all members serve, disables it when the spec does, and keeps the root password in
+ * Enables and disables etcd authentication as the spec does, and keeps the root password in
  * sync with the Secret named in the spec.
  */
 
@@ -8,6 +8,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedAuth } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import {
+  type Bootstrapped,
   type ClusterState,
   isBootstrapped,
   isHealthyVoter,
@@ -16,6 +17,7 @@ import {
   type Recorded,
 } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { openToClients } from '../members/identity.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
@@ -116,6 +118,52 @@ export const checkPassword: Rule<Recorded> = {
   },
 };
 
+const nextAuthStep = ({ quorum }: Recorded, auth: ObservedAuth): Step | undefined => {
+  const wanted = quorum.spec.auth?.enabled === true;
+  const recorded = quorum.status.authEnabled === true;
+  if (!auth.enabled.known) {
+    return wanted === recorded
+      ? undefined
+      : wait(
+          'ConfiguringAuth',
+          `cannot determine whether authentication is enabled in etcd: ${auth.enabled.why}`,
+          RETRY_MS,
+        );
+  }
+  const isEnabled = auth.enabled.value;
+  if (!wanted) {
+    if (isEnabled && quorum.spec.auth !== undefined) return { do: 'DisableAuth' };
+    if (isEnabled) {
+      return {
+        do: 'AskHuman',
+        reason: 'AuthRequiredNotConfigured',
+        message: 'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
+      };
+    }
+    return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
+  }
+  // According to the spec root has no password, and etcd has accepted the controller's certificate.
+  if (isEnabled && quorum.spec.auth?.rootCredentialsSecretName === undefined)
+    return recorded ? undefined : { do: 'RecordAuth', enabled: true };
+  const inForce = isEnabled && auth.accepted === 'password';
+  const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
+  // Authentication was disabled outside the operator, and the controller cannot re-enable it.
+  if (problem !== undefined && !isEnabled && recorded) return { do: 'RecordAuth', enabled: false };
+  if (problem !== undefined) return { do: 'AskHuman', ...problem };
+  if (!auth.kept.known) {
+    return inForce && recorded
+      ? undefined
+      : wait('ConfiguringAuth', `cannot read the operator's copy of the root password: ${auth.kept.why}`, RETRY_MS);
+  }
+  // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
+  // crash between the two steps, even if the source Secret changes.
+  if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
+  if (!isEnabled) return { do: 'EnableAuth', again: recorded };
+  if (!inForce) return { do: 'ChangePassword' };
+  if (auth.kept.value !== 'alone') return { do: 'KeepPassword', as: 'inForce' };
+  return recorded ? undefined : { do: 'RecordAuth', enabled: true };
+};
+
 /** Runs after all repair rules, so that no repair waits for a password. */
 export const configureAuth: Rule<Listed> = {
   whileSuspended: 'skip',
@@ -126,49 +174,19 @@ export const configureAuth: Rule<Listed> = {
     const hasMembers = isAdopted(s) ? statefulSetMembers(s).every(({ healthy }) => healthy) : s.occupied.length > 0;
     if (quorum.status.operation !== undefined || !hasMembers) return undefined;
     if (!s.occupied.every((slot) => slot.serving && isHealthyVoter(slot))) return undefined;
-    const wanted = quorum.spec.auth?.enabled === true;
-    const recorded = quorum.status.authEnabled === true;
-    if (!auth.enabled.known) {
-      return wanted === recorded
-        ? undefined
-        : wait(
-            'ConfiguringAuth',
-            `cannot determine whether authentication is enabled in etcd: ${auth.enabled.why}`,
-            RETRY_MS,
-          );
-    }
-    const isEnabled = auth.enabled.value;
-    if (!wanted) {
-      if (isEnabled && quorum.spec.auth !== undefined) return { do: 'DisableAuth' };
-      if (isEnabled) {
-        return {
-          do: 'AskHuman',
-          reason: 'AuthRequiredNotConfigured',
-          message:
-            'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
-        };
-      }
-      return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
-    }
-    // According to the spec root has no password, and etcd has accepted the controller's certificate.
-    if (isEnabled && quorum.spec.auth?.rootCredentialsSecretName === undefined)
-      return recorded ? undefined : { do: 'RecordAuth', enabled: true };
-    const inForce = isEnabled && auth.accepted === 'password';
-    const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
-    // Authentication was disabled outside the operator, and the controller cannot re-enable it.
-    if (problem !== undefined && !isEnabled && recorded) return { do: 'RecordAuth', enabled: false };
-    if (problem !== undefined) return { do: 'AskHuman', ...problem };
-    if (!auth.kept.known) {
-      return inForce && recorded
-        ? undefined
-        : wait('ConfiguringAuth', `cannot read the operator's copy of the root password: ${auth.kept.why}`, RETRY_MS);
-    }
-    // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
-    // crash between the two steps, even if the source Secret changes.
-    if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
-    if (!isEnabled) return { do: 'EnableAuth', again: recorded };
-    if (!inForce) return { do: 'ChangePassword' };
-    if (auth.kept.value !== 'alone') return { do: 'KeepPassword', as: 'inForce' };
-    return recorded ? undefined : { do: 'RecordAuth', enabled: true };
+    return nextAuthStep(s, auth);
+  },
+};
+
+/** Enables authentication in a new cluster before its first member joins the client Service. */
+export const secureNewCluster: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const { auth } = s.observed;
+    const { spec, status } = s.quorum;
+    if (auth === undefined || spec.auth?.enabled !== true || status.authEnabled === true) return undefined;
+    const isNew = status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole);
+    if (!isNew || isWithoutTls(s) || openToClients.evaluate(s) === undefined) return undefined;
+    return nextAuthStep(s, auth);
   },
 };

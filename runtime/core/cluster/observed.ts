@@ -501,6 +501,8 @@ export type Observed = {
   readonly oldMembers?: Fact<readonly ObservedOldMember[]> | undefined;
   /** Absent unless the takeover has a StatefulSet. */
   readonly oldPods?: readonly ObservedOldPod[] | undefined;
+  /** That StatefulSet's `spec.replicas`, read only once the controller has scaled it down. */
+  readonly oldReplicas?: number | undefined;
   /** Absent unless a takeover is about to begin. */
   readonly oldOperators?: Fact<readonly ObservedOldOperator[]> | undefined;
   readonly oldPeers?: readonly ObservedOldPeer[] | undefined;

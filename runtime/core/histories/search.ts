@@ -1,10 +1,11 @@
 /** The Pod that reads a cluster's backup destination before bootstrap, with its request and its report. */
+
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
-import { ANNOTATIONS, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
+import { ANNOTATIONS, isClusterID, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { plainText } from '../../../api/util/plain-text.ts';
 import { controlledBy } from '../pods/member-pod.ts';
@@ -29,7 +30,7 @@ export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, '
 
 export const MAX_PARENTS = 16;
 
-const isID = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{1,16}$/.test(value);
+const isID = (value: unknown): value is string => typeof value === 'string' && isClusterID(value);
 const isDecimal = (value: unknown): value is string => typeof value === 'string' && isRevision(value);
 /** A tenant controls the Pod, and the path must not leave the cluster's own directories. */
 const isPath = (value: unknown): value is string =>

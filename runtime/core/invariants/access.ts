@@ -13,7 +13,7 @@ const checkPasswordStored = (s: ClusterState): string | undefined => {
 };
 
 export const passwordStoredFirst: Invariant = {
-  name: 'a password is set only after the operator has stored it, and required only if every member is healthy and uses TLS',
+  name: 'a password is set only after the operator has stored it, and required only with TLS and, once clients are served, healthy members',
   check: forSteps({
     RecordAuth: (s, step) => {
       const { enabled } = s.observed.auth ?? {};
@@ -30,6 +30,8 @@ export const passwordStoredFirst: Invariant = {
       const lost = checkPasswordStored(s);
       if (lost !== undefined) return lost;
       if (s.quorum?.spec.tls?.client === undefined) return 'clients would send passwords in plaintext';
+      // No client depends on a new cluster yet, and a member that starts late learns the setting from the Raft log.
+      if (s.quorum.status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole)) return undefined;
       const unhealthy = s.occupied.find((slot) => !isHealthyVoter(slot));
       return unhealthy === undefined ? undefined : `${unhealthy.member.name} is not a healthy voter`;
     },

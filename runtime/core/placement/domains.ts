@@ -1,10 +1,11 @@
 /** Counts voters by failure domain, which is a node or a zone. */
+import { ZONE_LABEL } from '../../../api/names.ts';
 import type { Place } from '../cluster/observed.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 
 export type Level = 'node' | 'zone';
 
-export const TOPOLOGY_KEYS = { node: 'kubernetes.io/hostname', zone: 'topology.kubernetes.io/zone' } as const;
+export const TOPOLOGY_KEYS = { node: 'kubernetes.io/hostname', zone: ZONE_LABEL } as const;
 
 /** Where a member runs. Both parts are unknown while it has no scheduled Pod. */
 export type Location = { readonly [L in Level]?: string | undefined };

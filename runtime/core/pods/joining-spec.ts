@@ -2,10 +2,11 @@
  * Schedules a joining member for the cluster as it will be once the members that are leaving have gone. The changes
  * apply to that one Pod and are not part of the template, so they affect no hash.
  */
+
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { LabelSelector, LabelSelectorRequirement } from 'kubernetes-types/meta/v1.js';
 import type { EtcdMemberSpec, EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
-import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import { LABELS, ROLE_VOTER, ZONE_LABEL } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
@@ -45,7 +46,7 @@ const avoiding = (pod: PodSpec, { purpose, avoidNodes = [], avoidZones = [] }: S
     values.map((value) => ({ key, operator: 'NotIn', values: [value] }));
   const restrict = ({ matchFields = [], matchExpressions = [] }: NodeSelectorTerm): NodeSelectorTerm => ({
     matchFields: [...matchFields, ...notIn('metadata.name', avoidNodes)],
-    matchExpressions: [...matchExpressions, ...notIn('topology.kubernetes.io/zone', avoidZones)],
+    matchExpressions: [...matchExpressions, ...notIn(ZONE_LABEL, avoidZones)],
   });
   const own = pod.affinity?.nodeAffinity;
   const required = own?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];

@@ -14,6 +14,7 @@ import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
 import { spaceExhausted } from '../repair/space.ts';
+import { scaledUpWarning } from '../takeover/report.ts';
 import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { mayGetNewNode } from './planned.ts';
@@ -144,6 +145,8 @@ const progressing = (state: State): ConditionValue => {
 const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefined => {
   const other = s.clusterID !== undefined && serving > 0 ? foreignServiceWarning(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
+  const scaledUp = scaledUpWarning(s);
+  if (scaledUp !== undefined) return { reason: 'StatefulSetScaledUp', message: scaledUp };
   if (s.observed.budgetTaken === true && voters > 1) {
     return {
       reason: 'BudgetTaken',

@@ -308,7 +308,7 @@ export const enableAuth: EventBuilder<'EnableAuth'> = (step) => ({
   reason: 'AuthEnabled',
   message: step.again
     ? 'authentication was disabled outside the operator; re-enabling it to match the spec'
-    : 'all members are serving, so etcd now requires authentication',
+    : 'etcd now requires authentication',
 });
 
 export const disableAuth: EventBuilder<'DisableAuth'> = () => ({

@@ -2,7 +2,7 @@
 import { knownOr } from '../cluster/fact.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { isAdopted } from './state/old-members.ts';
-import { isOutOfMemory, type StatefulSetMember, statefulSetMembers } from './state/old-pods.ts';
+import { isOutOfMemory, oldStatefulSet, type StatefulSetMember, statefulSetMembers } from './state/old-pods.ts';
 
 const describeProblem = (s: ClusterState, member: StatefulSetMember): string | undefined => {
   const { name, pod, hasWrongData, isPartitioned } = member;
@@ -33,4 +33,12 @@ export const countServing = (s: ClusterState): number => {
   const own = s.occupied.filter(({ serving }) => serving).length;
   const old = statefulSetMembers(s).filter(({ serving }) => serving).length;
   return isAdopted(s) ? old : Math.max(own, Math.min(own + old, s.quorum?.spec.replicas ?? 0));
+};
+
+/** The controller does not scale it down again, because Helm or a GitOps tool would keep reverting that. */
+export const scaledUpWarning = (s: ClusterState): string | undefined => {
+  const [record, { oldReplicas }] = [oldStatefulSet(s), s.observed];
+  return record === undefined || oldReplicas === undefined || oldReplicas <= record.replicas
+    ? undefined
+    : `StatefulSet ${record.name} was scaled back up to ${oldReplicas}, so its removed members may start a second cluster under the old names: stop whatever manages it, and scale it to ${record.replicas}`;
 };

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Container } from 'kubernetes-types/core/v1.js';
-import { inUseSecretName } from '../../../api/names.ts';
+import { inUseSecretName, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { withCluster } from '../canary.ts';
-import { CLUSTER, type Harness } from '../harness.ts';
+import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 import { activeSeedPod, KEY, untilSeeding } from '../restore/seeding-scenarios.ts';
 import { accepts, authOn, deleteSecret, setRootPassword, storedPasswords } from './auth-scenarios.ts';
 import { fullTls, putCertificates } from './tls-secrets.ts';
@@ -172,4 +172,19 @@ describe('a seed Pod', () => {
       assert.deepEqual([resets(step), passwordSecret(step)], [true, 'root']);
     }),
   );
+});
+
+it('a new cluster requires the password before any member joins the client Service', async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  putCertificates(harness);
+  setRootPassword(harness, 'first');
+  const whenOpened = new Set<boolean | undefined>();
+  harness.store.onChange(({ object }) => {
+    if (object.metadata.labels?.[LABELS.role] === ROLE_VOTER) whenOpened.add(harness.quorum?.status?.authEnabled);
+  });
+  harness.apply({ ...SPEC, replicas: 3 });
+  await harness.settled();
+  assert.deepEqual([...whenOpened], [true]);
+  assert.deepEqual(await accepts(harness, 'first', 'other'), [true, false]);
 });

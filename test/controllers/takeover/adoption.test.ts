@@ -51,6 +51,16 @@ describe('members that are adopted in place', () => {
     });
   }
 
+  test('are reported if their StatefulSet is scaled back up after they have left', async (harness) => {
+    harness.edit({ takeover: { mode: 'Join' } });
+    await untilReplaced(harness);
+    for (const replicas of [3, 0]) {
+      harness.change(resources.statefulsets, 'mydb', ({ spec }) => Object.assign(spec ?? {}, { replicas }));
+      await harness.advance(120_000);
+      assert.equal(condition(harness, 'Degraded')?.reason === 'StatefulSetScaledUp', replicas > 0);
+    }
+  });
+
   test('stay if an edit is reverted before one of them has left', async (harness) => {
     harness.edit({ replicas: 5 });
     await harness.until(({ volumes }) => volumes.length >= 2, 'new members are joining');
