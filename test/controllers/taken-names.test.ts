@@ -7,12 +7,12 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { NAMESPACE as BACKUP_NAMESPACE, createBackupHarness, MINUTE } from './backups/backup-harness.ts';
 import { CLUSTER, createHarness, type Harness, NAMESPACE } from './harness.ts';
 import { authOn, deleteSecret, setRootPassword } from './security/auth-scenarios.ts';
-import { fullTls, putCertificates } from './security/tls-secrets.ts';
+import { fullTls, putCertificates, putTlsSecret, server } from './security/tls-secrets.ts';
 
 const untilReported = (harness: Harness, reason: string) =>
   harness.until(({ quorum }) => quorum?.status?.conditions?.some((one) => one.reason === reason) === true, reason);
 
-test('a new cluster does not start without authentication because the copy of its password has no name', async (t) => {
+test('a new cluster does not start while the name for the copy of its root password is taken', async (t) => {
   const harness = createHarness();
   t.after(() => harness.close());
   const name = inUseSecretName(CLUSTER, 'root');
@@ -53,4 +53,18 @@ test('an unrelated Job is reported, and the restore test starts once it is gone'
   harness.store.delete({ resource: resources.jobs, ...metadata });
   await harness.advance(MINUTE);
   assert.match(health(), /passed a restore test/);
+});
+
+test('a valid certificate is not used if it was issued for another Certificate', async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  putTlsSecret(harness, 'demo-server-tls', server);
+  harness.change(resources.secrets, 'demo-server-tls', ({ metadata }) => {
+    metadata.annotations = { 'cert-manager.io/certificate-name': 'other' };
+  });
+  harness.apply({ replicas: 1, tls: { client: { certManager: { serverIssuerRef: { name: 'ca' } } } } });
+  await untilReported(harness, 'SecretTaken');
+  assert.equal(harness.pods.length, 0);
+  putTlsSecret(harness, 'demo-server-tls', server);
+  await harness.settled();
 });

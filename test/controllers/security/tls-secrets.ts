@@ -15,9 +15,11 @@ export const server = serverIdentity(ca, clusterIdentity, longValidity);
 export const peer = peerIdentity(peerCA, clusterIdentity, longValidity);
 export const operator = clientIdentity(ca, longValidity);
 
+/** A name that ends in `-tls` stands for a Secret that cert-manager has issued. */
 export const putTlsSecret = (harness: Harness, name: string, identity: Identity, by = ca.certificate): void => {
   const secret = tlsSecret(name, identity, by) as KubeObject & { metadata: { name: string } };
-  harness.store.put(resources.secrets, { ...secret, metadata: { name, namespace: NAMESPACE } } as never);
+  const annotations = name.endsWith('-tls') ? { 'cert-manager.io/certificate-name': name.replace(/-tls$/, '') } : {};
+  harness.store.put(resources.secrets, { ...secret, metadata: { name, namespace: NAMESPACE, annotations } } as never);
 };
 
 export const fullTls = {
