@@ -102,10 +102,11 @@ const runLifecycle = async (ns: TestNamespace, repository: Repository, log: (lin
   for (const { metadata } of hanging) await signalEtcd(metadata, 'SIGSTOP');
   const outage = await eventually('Argo CD shows the outage', async () => {
     const { health, message } = await repository.observed();
-    return health === 'Degraded' ? message : notYet(`${health}`);
+    // The Pods become unready one at a time, so the first report may be of a single member.
+    assert.match(`${health}: ${message}`, /^Degraded: .*1 of 3 voters respond, 2 are needed/);
+    return message;
   });
   log(`two of three members hang: ${outage}`);
-  assert.match(outage, /1 of 3 voters respond, 2 are needed/);
   // The kubelet may have restarted one by now.
   for (const { metadata } of hanging) await signalEtcd(metadata, 'SIGCONT').catch(() => undefined);
   await waitForState(ns, repository, healthy(3));
