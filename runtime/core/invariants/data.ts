@@ -7,6 +7,7 @@ import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
 import { healthyOldMember, isHealthy } from '../takeover/state/old-members.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
+import { restartedPods } from './restarted-pods.ts';
 
 export const verifiedBeforeServing: Invariant = {
   name: 'a member votes and serves only after its configuration is locked and its identity is verified for this container start',
@@ -112,19 +113,18 @@ const minorNumber = (version: string | undefined): number | undefined => {
 
 export const dataReadable: Invariant = {
   name: 'a running member is stopped only if its next etcd version can read its current data',
-  check: forSteps({
-    DeletePods: (s, { pods }) => {
-      for (const { member, pod } of s.occupied) {
-        if (pod?.etcd.known !== true || !pods.some(({ uid }) => uid === pod.uid)) continue;
-        const { version, storageVersion } = pod.etcd.value;
-        const next = minorNumber(member.spec.version);
-        // etcd 3.5 does not report its storage version. It must be 3.5, because older versions are not supported.
-        const written = minorNumber(storageVersion ?? version);
-        if (next !== undefined && written !== undefined && next < written) {
-          return `${member.name} would start as ${member.spec.version} on data of 3.${written}`;
-        }
+  check: (s, step) => {
+    const pods = restartedPods(step);
+    for (const { member, pod } of s.occupied) {
+      if (pod?.etcd.known !== true || !pods.some(({ uid }) => uid === pod.uid)) continue;
+      const { version, storageVersion } = pod.etcd.value;
+      const next = minorNumber(member.spec.version);
+      // etcd 3.5 does not report its storage version. It must be 3.5, because older versions are not supported.
+      const written = minorNumber(storageVersion ?? version);
+      if (next !== undefined && written !== undefined && next < written) {
+        return `${member.name} would start as ${member.spec.version} on data of 3.${written}`;
       }
-      return undefined;
-    },
-  }),
+    }
+    return undefined;
+  },
 };

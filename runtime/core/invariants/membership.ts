@@ -1,10 +1,12 @@
 /** Invariants for changing etcd's member list and for stopping a member. */
+
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
-import type { BeginOperation } from '../cluster/steps.ts';
+import type { BeginOperation, ObjectName } from '../cluster/steps.ts';
 import { hasOldMembers, isHealthy, isPaused } from '../takeover/state/old-members.ts';
 import { forSteps, type Invariant, MEMBER_LIST_UNKNOWN } from './invariant.ts';
+import { restartedPods } from './restarted-pods.ts';
 
 const listedMembers = (s: ClusterState): readonly EtcdMember[] =>
   s.observed.membership.known ? s.observed.membership.value.members : [];
@@ -16,41 +18,42 @@ const voterIDs = (s: ClusterState): readonly string[] =>
 
 const healthyAmong = (s: ClusterState, ids: readonly string[]): number => ids.filter((id) => isHealthy(s, id)).length;
 
+const checkRemoval = (s: ClusterState, memberID: string): string | undefined => {
+  if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
+  const voters = voterIDs(s);
+  if (!voters.includes(memberID)) return undefined;
+  const remaining = voters.filter((id) => id !== memberID);
+  const healthy = healthyAmong(s, remaining);
+  return healthy < majority(remaining.length) || remaining.length === 0
+    ? `${healthy} of ${remaining.length} remaining voters are healthy`
+    : undefined;
+};
+
+const checkRestart = (s: ClusterState, pods: readonly ObjectName[]): string | undefined => {
+  if (pods.length === 0) return undefined;
+  const stopped = s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
+  const lastCopy = stopped.find(
+    ({ volatile, memory, pod, entry, volume }) =>
+      (volatile || memory || volume?.deleting === true) &&
+      pod?.phase !== 'Failed' &&
+      pod?.phase !== 'Succeeded' &&
+      !(entry.known && entry.value === undefined),
+  );
+  if (s.clusterID !== undefined && lastCopy !== undefined)
+    return `the data of ${lastCopy.member.name} would be lost with its Pod`;
+  if (isPaused(s)) return undefined;
+  const healthy = stopped.filter((slot) => slot.pod?.phase === 'Running' && isHealthyVoter(slot)).length;
+  const voters = voterIDs(s);
+  // Otherwise no member of a one- or two-member cluster could ever restart.
+  if (healthy === 0 || voters.length <= 2) return undefined;
+  const remaining = healthyAmong(s, voters) - healthy;
+  return remaining < majority(voters.length) ? `${remaining} of ${voters.length} voters would stay healthy` : undefined;
+};
+
 export const quorumKept: Invariant = {
   name: 'no step removes or stops a healthy voter unless a majority of the resulting voters stays healthy',
-  check: forSteps({
-    RemoveMember: (s, { memberID }) => {
-      if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
-      const voters = voterIDs(s);
-      if (!voters.includes(memberID)) return undefined;
-      const remaining = voters.filter((id) => id !== memberID);
-      const healthy = healthyAmong(s, remaining);
-      return healthy < majority(remaining.length) || remaining.length === 0
-        ? `${healthy} of ${remaining.length} remaining voters are healthy`
-        : undefined;
-    },
-    DeletePods: (s, { pods }) => {
-      const stopped = s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
-      const lastCopy = stopped.find(
-        ({ volatile, memory, pod, entry, volume }) =>
-          (volatile || memory || volume?.deleting === true) &&
-          pod?.phase !== 'Failed' &&
-          pod?.phase !== 'Succeeded' &&
-          !(entry.known && entry.value === undefined),
-      );
-      if (s.clusterID !== undefined && lastCopy !== undefined)
-        return `the data of ${lastCopy.member.name} would be lost with its Pod`;
-      if (isPaused(s)) return undefined;
-      const healthy = stopped.filter((slot) => slot.pod?.phase === 'Running' && isHealthyVoter(slot)).length;
-      const voters = voterIDs(s);
-      // Otherwise no member of a one- or two-member cluster could ever restart.
-      if (healthy === 0 || voters.length <= 2) return undefined;
-      const remaining = healthyAmong(s, voters) - healthy;
-      return remaining < majority(voters.length)
-        ? `${remaining} of ${voters.length} voters would stay healthy`
-        : undefined;
-    },
-  }),
+  check: (s, step) =>
+    step.do === 'RemoveMember' ? checkRemoval(s, step.memberID) : checkRestart(s, restartedPods(step)),
 };
 
 const notRecorded = (s: ClusterState, { target }: { readonly target: string }): string | undefined => {
