@@ -44,10 +44,14 @@ const afterPatch =
   };
 
 export const podFaults: Faults = {
-  'The Pod cannot be scheduled': afterEdit(
-    { resources: { requests: { memory: '900Gi' } } },
-    /Insufficient\s+memory.*edit etcdcluster/s,
-  ),
+  'The Pod cannot be scheduled': async (context) => {
+    await afterEdit(
+      { resources: { requests: { memory: '900Gi' } } },
+      /Insufficient\s+memory.*edit etcdcluster/s,
+    )(context);
+    // An autoscaler first gets five minutes to add a node.
+    await context.expectExplanation(/Unschedulable \(Degraded=True/, { deadlineMs: 480_000, everyMs: 15_000 });
+  },
   'etcd hangs': async ({ ns, expectExplanation: explains }) => {
     const { pod } = await createClusterAndPickFollower(ns);
     await signalEtcd(pod, 'SIGSTOP');
