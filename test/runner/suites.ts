@@ -24,12 +24,12 @@ export type Group = {
   readonly nodeOptions?: readonly string[];
 };
 
-/** A part whose tests have different requirements has one entry per level, and selecting it by name runs both. */
+/** A part whose tests run at different times has several entries, and selecting it by name runs all of them. */
 export type Part = {
   readonly name: string;
   readonly description: string;
   readonly requires: Requirement;
-  /** Runs concurrently with `faults`, which mostly waits and leaves the CPUs idle. Such parts run one at a time. */
+  /** Runs concurrently with the later parts, which mostly wait and leave the CPUs idle. Such parts run one at a time. */
   readonly background?: true;
   /** `check` runs scripts/check.ts instead of test files. */
   readonly groups: readonly Group[] | 'check';
@@ -75,7 +75,7 @@ const machineFaults = ['test/e2e/faults/{control-plane,node-loss,restore-kills}.
 /** These tests inject faults that do not affect each other, so they run concurrently. */
 const isolatedFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
 
-/** This test taints all nodes and reconfigures the operator, so it runs alone. */
+/** This test taints all nodes and reconfigures the operator, so no other test may use the cluster meanwhile. */
 const restrictedTests = 'test/e2e/restricted/*.test.ts';
 
 const testsIn = (directory: string): string => `${directory}/**/*.{test,variant}.ts`;
@@ -133,7 +133,6 @@ export const parts: readonly Part[] = [
         concurrency: 3,
         keepsClusterIntact: true,
       },
-      { files: [{ include: [restrictedTests] }], concurrency: 1 },
     ],
   },
   {
@@ -172,6 +171,12 @@ export const parts: readonly Part[] = [
     requires: 'binaries',
     background: true,
     groups: [{ files: [{ include: ['test/golden/**/*.test.ts'] }], concurrency: 2 }],
+  },
+  {
+    name: 'e2e',
+    description: 'an EtcdCluster under the restricted profile',
+    requires: 'operator',
+    groups: [{ files: [{ include: [restrictedTests] }], concurrency: 1 }],
   },
   {
     name: 'faults',
