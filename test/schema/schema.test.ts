@@ -120,6 +120,7 @@ describe('the XRD', () => {
       'readyMembers',
       'selector',
       'smallestVolumeSize',
+      'takenNames',
       'version',
       'voters',
     ]);

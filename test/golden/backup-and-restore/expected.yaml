@@ -20,6 +20,26 @@ requirements:
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
+    ConfigMap/demo-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
+    Service/demo:
+      apiVersion: v1
+      kind: Service
+      matchName: demo
+      namespace: team-a
+    Service/demo-client:
+      apiVersion: v1
+      kind: Service
+      matchName: demo-client
+      namespace: team-a
+    EtcdSnapshotSchedule/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      matchName: demo
+      namespace: team-a
 notReady:
   - backup
   - client-service

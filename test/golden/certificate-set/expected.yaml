@@ -5,6 +5,11 @@ requirements:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
       matchName: certificates.cert-manager.io
+    Certificate/demo-peer:
+      apiVersion: cert-manager.io/v1
+      kind: Certificate
+      matchName: demo-peer
+      namespace: team-a
 notReady:
   - demo-peer
 results:

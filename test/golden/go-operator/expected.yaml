@@ -20,6 +20,21 @@ requirements:
       namespace: default
       matchLabels:
         etcd-operator.cozystack.io/cluster: test
+    Service/test:
+      apiVersion: v1
+      kind: Service
+      matchName: test
+      namespace: default
+    Service/test-client:
+      apiVersion: v1
+      kind: Service
+      matchName: test-client
+      namespace: default
+    ConfigMap/test-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      matchName: test-connection
+      namespace: default
 notReady:
   - client-service
   - connection

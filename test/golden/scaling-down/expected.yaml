@@ -15,6 +15,11 @@ requirements:
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
+    ConfigMap/demo-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
 notReady:
   - connection
 results:

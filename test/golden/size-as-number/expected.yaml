@@ -20,6 +20,21 @@ requirements:
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
+    Service/demo-client:
+      apiVersion: v1
+      kind: Service
+      matchName: demo-client
+      namespace: team-a
+    ConfigMap/demo-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
+    Service/demo:
+      apiVersion: v1
+      kind: Service
+      matchName: demo
+      namespace: team-a
 notReady:
   - client-service
   - connection

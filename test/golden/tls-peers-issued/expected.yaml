@@ -24,6 +24,26 @@ requirements:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
       matchName: certificates.cert-manager.io
+    Service/demo-client:
+      apiVersion: v1
+      kind: Service
+      matchName: demo-client
+      namespace: team-a
+    EtcdCertificateSet/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      matchName: demo
+      namespace: team-a
+    ConfigMap/demo-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
+    Service/demo:
+      apiVersion: v1
+      kind: Service
+      matchName: demo
+      namespace: team-a
 notReady:
   - certificates
   - client-service
