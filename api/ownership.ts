@@ -17,3 +17,17 @@ export const belongsToCluster = ({ ownerReferences = [], labels = {} }: ObjectMe
     labels['app.kubernetes.io/managed-by'] === 'etcd-operator' || labels['crossplane.io/composite'] !== undefined;
   return isGenerated && labels[LABELS.cluster] === cluster;
 };
+
+/** @param objects the unrelated objects, as `Kind/name` */
+export const takenNamesRefusal = (
+  objects: readonly string[],
+  isNewCluster: boolean,
+): { readonly reason: 'NameTaken'; readonly message: string } | undefined => {
+  if (objects.length === 0) return undefined;
+  const [exists, it] = objects.length === 1 ? ['exists but does', 'it'] : ['exist but do', 'them'];
+  const otherwise = isNewCluster ? 'give the EtcdCluster another name' : `remove the setting that needs ${it}`;
+  return {
+    reason: 'NameTaken',
+    message: `${objects.join(', ')} already ${exists} not belong to this cluster, so the operator leaves ${it} unchanged and waits. Delete ${it} if nothing uses ${it}, or ${otherwise}.`,
+  };
+};

@@ -5,7 +5,6 @@
 import { LABELS } from '../../api/names.ts';
 import { belongsToCluster } from '../../api/ownership.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import type { Refusal } from './accepted.ts';
 import { asRecord } from './cluster.ts';
 import { isNonEmptyString, SETTLED_SECONDS } from './cluster-state.ts';
 import type { ResourceSelector, RunFunctionRequest, RunFunctionResponse, State } from './protocol.ts';
@@ -42,15 +41,6 @@ export const checkNames = (request: RunFunctionRequest, desired: State['resource
     if (existing !== undefined && !belongsToCluster(asRecord(asRecord(existing).metadata), cluster)) taken.set(key, id);
   }
   return { required, taken };
-};
-
-export const takenNamesRefusal = (objects: readonly string[]): Refusal | undefined => {
-  if (objects.length === 0) return undefined;
-  const [exists, it] = objects.length === 1 ? ['exists but does', 'it'] : ['exist but do', 'them'];
-  return {
-    reason: 'NameTaken',
-    message: `${objects.join(', ')} already ${exists} not belong to this cluster, so the operator leaves ${it} unchanged and waits. Delete ${it} if nothing uses ${it}, or give a new EtcdCluster another name.`,
-  };
 };
 
 /**

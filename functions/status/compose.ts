@@ -8,6 +8,7 @@ import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
+import { takenNamesRefusal } from '../../api/ownership.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { acceptSpec, type Refusal } from '../composing/accepted.ts';
@@ -34,7 +35,7 @@ import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
-import { checkNames, takenNamesRefusal, withNameCheck } from '../composing/taken-names.ts';
+import { checkNames, withNameCheck } from '../composing/taken-names.ts';
 
 /** Excludes conditions, which Crossplane writes from a separate list in the response. */
 type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
@@ -46,11 +47,11 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
   const names = checkNames(request, request.desired?.resources);
   const set = request.observed?.resources?.[CERTIFICATES_KEY]?.resource as EtcdCertificateSet | undefined;
   const takenNames = [...names.taken.values(), ...(set?.status?.takenNames ?? [])].toSorted();
-  const conflict = takenNamesRefusal(takenNames);
-  const details = conflict === undefined ? {} : { takenNames };
   // A new cluster gets nothing, so that it can be renamed for free. One that may have data must stay repairable.
   const isNew =
     observedQuorum(request) === undefined && !hasMembers(request, cluster) && cluster.status.clusterID === undefined;
+  const conflict = takenNamesRefusal(takenNames, isNew);
+  const details = conflict === undefined ? {} : { takenNames };
   const response =
     isNew && conflict !== undefined
       ? respondBlocked(request, conflict, details)

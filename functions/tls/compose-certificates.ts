@@ -2,6 +2,7 @@
 
 import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
 import { type CertificatePurpose, LABELS } from '../../api/names.ts';
+import { takenNamesRefusal } from '../../api/ownership.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, RenderError } from '../composing/cluster.ts';
@@ -11,7 +12,7 @@ import type { Compose, Condition, Resource, RunFunctionRequest } from '../compos
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
-import { checkNames, takenNamesRefusal, withNameCheck } from '../composing/taken-names.ts';
+import { checkNames, withNameCheck } from '../composing/taken-names.ts';
 import { CERT_MANAGER_REQUIRED, CERTIFICATE, certManagerRequirement, isCertManagerInstalled } from './cert-manager.ts';
 import { validateCertificate } from './certificate-limits.ts';
 import { CERTIFICATES_READY, notInstalled } from './certificates-ready.ts';
@@ -31,7 +32,7 @@ export const composeCertificates: Compose = handleRenderErrors((request) => {
   );
   const names = checkNames(request, resources);
   const takenNames = [...names.taken.values()];
-  const conflict = takenNamesRefusal(takenNames);
+  const conflict = takenNamesRefusal(takenNames, false);
   const condition: Condition =
     conflict === undefined
       ? readyCondition(request, required)

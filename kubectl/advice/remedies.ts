@@ -336,7 +336,7 @@ const GROUPS = [
     ],
     page: 'docs/guides/adoption.md',
   },
-  { reasons: ['NameTaken'], suggest: freeNames, page: 'docs/runbooks/change-stuck.md' },
+  { reasons: ['NameTaken'], suggest: freeNames, page: 'docs/runbooks/change-stuck.md#a-name-is-taken' },
   {
     reasons: ['BudgetTaken'],
     suggest: ({ cluster }, kubectl) => [

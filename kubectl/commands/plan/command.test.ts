@@ -60,6 +60,24 @@ describe('kubectl etcd plan', () => {
     assert.match((await runPlan(`${CLUSTER} ${edit}`)).output, /without restarting.*an archiver Pod starts/s);
   });
 
+  it('rejects a new cluster or an edit that needs the name of an unrelated object', async (t) => {
+    const namespace = harness.etcdCluster?.metadata.namespace ?? '';
+    for (const [resource, name, spec] of [
+      [resources.services, 'second-client', {}],
+      [resources.etcddefragpolicies, 'demo-of-claim', { clusterRef: { name: 'old' }, schedule: '0 * * * *' }],
+    ] as const) {
+      harness.store.put(resource, { metadata: { name, namespace }, spec });
+      t.after(() => void harness.store.delete({ resource, namespace, name }));
+    }
+    const file = fileWith('second', { version: '3.6.16' });
+    const created = await runAs(harness, plan, { options: { filename: 'claim.yaml' } }, { withInput: dryRun, file });
+    const edited = await runPlan(`${CLUSTER} defragmentation.freeSpaceAbove=1Gi`);
+    assert.deepEqual([created.code, edited.code], [2, 2]);
+    assert.match(created.output, /NameTaken: Service\/second-client.*another\s+name/s);
+    assert.match(edited.output, /NameTaken: EtcdDefragPolicy\/demo-of-claim.*remove\s+the\s+setting/s);
+    assert.doesNotMatch(created.output + edited.output, /Created/);
+  });
+
   it('refuses to simulate a takeover', async () => {
     const message = /is taking over an existing cluster/;
     const file = fileWith('other', { version: '3.6.16', takeover: { service: 'mydb' } });

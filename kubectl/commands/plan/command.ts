@@ -31,6 +31,7 @@ import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } fr
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import type { ClusterInput, Successors } from '../../lazy.ts';
 import { parseEdit, validateEdit } from './dry-run.ts';
+import { withNameCheck } from './names.ts';
 import { forecastText } from './text.ts';
 import { readVolumes, withExpansionCheck } from './volumes.ts';
 
@@ -348,7 +349,8 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
       ? await planNewCluster(edit, desired, installed, reader, etcdCluster !== undefined)
       : await planEdit(running, { spec: desired, annotations: validated.annotations }, installed, reader);
   const remarks = [...validated.warnings, ...result.remarks];
-  return { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
+  const forecast = { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
+  return withNameCheck(forecast, etcdCluster?.status?.takenNames ?? [], reader);
 };
 
 const readEtcdCluster = async (

@@ -28,7 +28,7 @@ const stepText = ({ do: what, member = '', leads, unsure, unchecked, standIn }: 
     : `${STEP_DESCRIPTIONS[what](unsure === true ? `${member}, or another member,` : member)}${unchecked === true ? ', if its StorageClass allows that' : ''}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
 const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterForecast): string => {
-  if (resumes !== undefined) {
+  if (resumes !== undefined && refusal === undefined) {
     const cluster = `${name} (cluster ID ${resumes.clusterID})`;
     if (outcome === 'Stops')
       return `The deleted cluster ${cluster} has retained volumes, but cannot resume with this spec.`;
