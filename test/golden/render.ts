@@ -89,7 +89,10 @@ spec:
         ],
         { timeoutMs: 90_000 },
       );
-      return `ttlSeconds: ${Math.min(...ttls)}\nrequirements: ${JSON.stringify(requirements)}\n${printed}`;
+      // The order follows that of the desired resources, which Crossplane sends as a Go map.
+      const sorted = Object.entries(requirements.resources ?? {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
+      const lookups = JSON.stringify({ resources: Object.fromEntries(sorted) });
+      return `ttlSeconds: ${Math.min(...ttls)}\nrequirements: ${lookups}\n${printed}`;
     },
     stop: async () => {
       await listener.drain(1_000);

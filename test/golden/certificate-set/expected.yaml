@@ -1,15 +1,15 @@
 ttlSeconds: 5
 requirements:
   resources:
-    cert-manager:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: certificates.cert-manager.io
     Certificate/demo-peer:
       apiVersion: cert-manager.io/v1
       kind: Certificate
       matchName: demo-peer
       namespace: team-a
+    cert-manager:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: certificates.cert-manager.io
 notReady:
   - demo-peer
 results:

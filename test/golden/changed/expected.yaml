@@ -1,25 +1,25 @@
 ttlSeconds: 5
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
+    ConfigMap/demo-connection:
       apiVersion: v1
-      kind: Namespace
-      matchName: team-a
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
-    ConfigMap/demo-connection:
+    namespace:
       apiVersion: v1
-      kind: ConfigMap
-      matchName: demo-connection
-      namespace: team-a
+      kind: Namespace
+      matchName: team-a
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
 notReady:
   - connection
   - member-3

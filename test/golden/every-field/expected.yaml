@@ -1,34 +1,15 @@
 ttlSeconds: 5
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
-      apiVersion: v1
-      kind: Namespace
-      matchName: team-a
-    quorum:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdQuorum
-      matchName: demo
-      namespace: team-a
-    members:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdMember
-      namespace: team-a
-      matchLabels:
-        etcd-operator.cozystack.io/cluster: demo
-    NetworkPolicy/demo-members:
-      apiVersion: networking.k8s.io/v1
-      kind: NetworkPolicy
-      matchName: demo-members
-      namespace: team-a
     ConfigMap/demo-connection:
       apiVersion: v1
       kind: ConfigMap
       matchName: demo-connection
+      namespace: team-a
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      matchName: demo-members
       namespace: team-a
     Service/demo:
       apiVersion: v1
@@ -39,6 +20,25 @@ requirements:
       apiVersion: v1
       kind: Service
       matchName: demo-client
+      namespace: team-a
+    members:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdMember
+      namespace: team-a
+      matchLabels:
+        etcd-operator.cozystack.io/cluster: demo
+    namespace:
+      apiVersion: v1
+      kind: Namespace
+      matchName: team-a
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
+    quorum:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      matchName: demo
       namespace: team-a
 notReady:
   - client-service

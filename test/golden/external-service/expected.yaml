@@ -1,20 +1,20 @@
 ttlSeconds: 60
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
-      apiVersion: v1
-      kind: Namespace
-      matchName: team-a
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
+    namespace:
+      apiVersion: v1
+      kind: Namespace
+      matchName: team-a
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
 notReady: []
 results:
   - "Successfully selected composition: etcd-operator"

@@ -1,25 +1,11 @@
 ttlSeconds: 5
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
+    ConfigMap/test-connection:
       apiVersion: v1
-      kind: Namespace
-      matchName: default
-    quorum:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdQuorum
-      matchName: test
+      kind: ConfigMap
+      matchName: test-connection
       namespace: default
-    members:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdMember
-      namespace: default
-      matchLabels:
-        etcd-operator.cozystack.io/cluster: test
     Service/test:
       apiVersion: v1
       kind: Service
@@ -30,10 +16,24 @@ requirements:
       kind: Service
       matchName: test-client
       namespace: default
-    ConfigMap/test-connection:
+    members:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdMember
+      namespace: default
+      matchLabels:
+        etcd-operator.cozystack.io/cluster: test
+    namespace:
       apiVersion: v1
-      kind: ConfigMap
-      matchName: test-connection
+      kind: Namespace
+      matchName: default
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
+    quorum:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      matchName: test
       namespace: default
 notReady:
   - client-service

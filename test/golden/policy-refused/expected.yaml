@@ -1,22 +1,22 @@
 ttlSeconds: 60
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
     namespace:
       apiVersion: v1
       kind: Namespace
       matchName: team-a
+    policies:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdPolicy
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
     quorum:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdQuorum
       matchName: demo
       namespace: team-a
-    policies:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdPolicy
 notReady: []
 results:
   - "Successfully selected composition: etcd-operator"

@@ -1,29 +1,16 @@
 ttlSeconds: 5
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
+    ConfigMap/demo-connection:
       apiVersion: v1
-      kind: Namespace
-      matchName: team-a
-    quorum:
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
+    EtcdCertificateSet/demo:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdQuorum
+      kind: EtcdCertificateSet
       matchName: demo
       namespace: team-a
-    members:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdMember
-      namespace: team-a
-      matchLabels:
-        etcd-operator.cozystack.io/cluster: demo
-    cert-manager:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: certificates.cert-manager.io
     Service/demo:
       apiVersion: v1
       kind: Service
@@ -34,15 +21,28 @@ requirements:
       kind: Service
       matchName: demo-client
       namespace: team-a
-    EtcdCertificateSet/demo:
+    cert-manager:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: certificates.cert-manager.io
+    members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdCertificateSet
-      matchName: demo
+      kind: EtcdMember
       namespace: team-a
-    ConfigMap/demo-connection:
+      matchLabels:
+        etcd-operator.cozystack.io/cluster: demo
+    namespace:
       apiVersion: v1
-      kind: ConfigMap
-      matchName: demo-connection
+      kind: Namespace
+      matchName: team-a
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
+    quorum:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      matchName: demo
       namespace: team-a
 notReady:
   - certificates

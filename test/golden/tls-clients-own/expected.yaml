@@ -1,18 +1,20 @@
 ttlSeconds: 5
 requirements:
   resources:
-    policy-definition:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      matchName: etcdpolicies.etcd-operator.cozystack.io
-    namespace:
+    ConfigMap/demo-connection:
       apiVersion: v1
-      kind: Namespace
-      matchName: team-a
-    quorum:
-      apiVersion: etcd-operator.cozystack.io/v1alpha2
-      kind: EtcdQuorum
+      kind: ConfigMap
+      matchName: demo-connection
+      namespace: team-a
+    Service/demo:
+      apiVersion: v1
+      kind: Service
       matchName: demo
+      namespace: team-a
+    Service/demo-client:
+      apiVersion: v1
+      kind: Service
+      matchName: demo-client
       namespace: team-a
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
@@ -20,20 +22,18 @@ requirements:
       namespace: team-a
       matchLabels:
         etcd-operator.cozystack.io/cluster: demo
-    Service/demo:
+    namespace:
       apiVersion: v1
-      kind: Service
+      kind: Namespace
+      matchName: team-a
+    policy-definition:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      matchName: etcdpolicies.etcd-operator.cozystack.io
+    quorum:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
       matchName: demo
-      namespace: team-a
-    ConfigMap/demo-connection:
-      apiVersion: v1
-      kind: ConfigMap
-      matchName: demo-connection
-      namespace: team-a
-    Service/demo-client:
-      apiVersion: v1
-      kind: Service
-      matchName: demo-client
       namespace: team-a
 notReady:
   - client-service
