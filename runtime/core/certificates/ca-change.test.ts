@@ -84,6 +84,7 @@ const clusterState = (observed: ObservedCertificate, ...members: readonly Member
       restartHash: 'a',
       config: `${side}-transport-security:`,
       container: { state: 'running' },
+      etcd: unknown('not queried'),
       trust: { [side]: slot.trust.map((ca) => observedCA(ca).pem).join('') },
       shows: slot.shows === undefined ? undefined : { [observed.role]: slot.shows },
     };
