@@ -175,7 +175,10 @@ describe('plan, for any observation', () => {
     );
     assert.equal(plan(settled).step.do, 'Settled');
     for (const { what, observed } of withOneFactUnknown(settled)) {
-      assert.ok(isIdle(plan(observed).step), `without ${what}: ${text(plan(observed).step)}`);
+      const { step } = plan(observed);
+      // A ready member that does not respond may be on a failed node, so no other member may be evicted.
+      const blocksEvictions = what.startsWith('the response of') && step.do === 'SetBudget' && step.minAvailable === 3;
+      assert.ok(isIdle(step) || blocksEvictions, `without ${what}: ${text(step)}`);
     }
   });
 });

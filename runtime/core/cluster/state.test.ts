@@ -96,6 +96,18 @@ describe('the PodDisruptionBudget', () => {
     assert.equal(plan(adding).rule, 'continueChange');
   });
 
+  it('makes up for a voter on a failed node until its Pod is no longer ready', () => {
+    const budgetFor = (notation: string) => {
+      const { step } = plan(parseObserved(notation));
+      return step.do === 'SetBudget' ? step.minAvailable : step.do;
+    };
+    const unreachable = (size: number, budget: number) =>
+      cluster(size, `budget ${budget}`).replace(/ \| answers c1\/b1[^|]*/, ' ');
+    assert.equal(budgetFor(unreachable(3, 2)), 3);
+    assert.equal(budgetFor(unreachable(5, 3)), 4);
+    assert.equal(budgetFor(unreachable(3, 3).replace('pod bbbbb running ready', 'pod bbbbb running')), 2);
+  });
+
   it('does not count a learner', () => {
     const learner = cluster(3).replace('2-ccccc=c1', '2-ccccc=c1/learner');
     const { step } = plan(parseObserved(learner));

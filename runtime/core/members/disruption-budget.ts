@@ -1,11 +1,18 @@
 /** Decides how many voters the PodDisruptionBudget protects. */
 import type { Rule } from '../cluster/rule.ts';
-import { type ClusterState, isListed, type Listed, majority, type Unlisted } from '../cluster/state.ts';
+import { type ClusterState, isListed, type Listed, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 
 const lowerOnly = (step: Step | undefined, { observed }: ClusterState): Step | undefined =>
   step?.do === 'SetBudget' && (step.minAvailable ?? 0) < (observed.budget?.minAvailable ?? 0) ? step : undefined;
+
+/**
+ * Whether Kubernetes counts a voter towards the budget although it does not respond. The Pods of a failed node stay ready
+ * until the node is NotReady, 40 to 50 seconds later.
+ */
+const isReadyButUnreachable = ({ entry, pod }: Slot): boolean =>
+  entry.known && entry.value?.isLearner === false && pod?.ready === true && !pod.deleting && !pod.etcd.known;
 
 export const setBudget: Rule<Listed> = {
   whileSuspended: lowerOnly,
@@ -14,7 +21,7 @@ export const setBudget: Rule<Listed> = {
     if (s.observed.budgetTaken === true) return undefined;
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
     // A single member gets no budget, because it would block every drain without protecting quorum.
-    const minAvailable = voters > 1 ? majority(voters) : undefined;
+    const minAvailable = voters > 1 ? majority(voters) + s.occupied.filter(isReadyButUnreachable).length : undefined;
     const extra = s.quorum.spec.additionalMetadata;
     const metadata = extra === undefined ? undefined : metadataRecord(extra);
     if (present?.deleting === true) return undefined;
@@ -49,6 +56,9 @@ export const protectLastEndpoint: Rule<Unlisted> = {
   deferOnFailure: () => true,
 };
 
-/** Undoes {@link protectLastEndpoint} while an operation keeps {@link setBudget} from running. */
-export const lowerBudget = (s: ClusterState): Step | undefined =>
-  isListed(s) ? lowerOnly(setBudget.evaluate(s), s) : undefined;
+/** Follows the health of the voters while an operation keeps {@link setBudget} from running. */
+export const adjustBudget = (s: ClusterState): Step | undefined => {
+  if (!isListed(s)) return undefined;
+  const step = setBudget.evaluate(s);
+  return s.occupied.some(isReadyButUnreachable) ? step : lowerOnly(step, s);
+};

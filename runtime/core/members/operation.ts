@@ -31,7 +31,7 @@ import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { continueOldMemberRemoval } from '../takeover/remove-members.ts';
 import { desiredSize, healthyOldMember, listedOldMembers } from '../takeover/state/old-members.ts';
 import { awaitsEntry } from './commit-entry.ts';
-import { lowerBudget } from './disruption-budget.ts';
+import { adjustBudget } from './disruption-budget.ts';
 import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts';
 import { endOperation } from './end-operation.ts';
 import { lockConfig, openToClients, pendingConfig } from './identity.ts';
@@ -249,7 +249,7 @@ const continueRemoval = (
 const maintainOtherMembers = (s: Bootstrapped, target: string): Step | undefined => {
   const recreation = recreatePods.evaluate(s);
   const others = recreation?.do !== 'BringUp' || recreation.placements.every(({ member }) => member.name !== target);
-  return (others ? recreation : undefined) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s) ?? lowerBudget(s);
+  return (others ? recreation : undefined) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s) ?? adjustBudget(s);
 };
 
 export const continueChange: Rule<Bootstrapped> = {

@@ -16,7 +16,7 @@ import {
 import { evacuateNode, waitForNode } from '../evacuate-node.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { assertSingleCluster } from '../identity.ts';
-import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
 
 const connection = await connected();
 const { cluster, kube } = connection;
@@ -58,6 +58,13 @@ describe('a powered-off node', { skip: cluster.faults === undefined ? 'needs the
       await using writes = await writer(ns, 'vol');
       try {
         await faults.stopNode(node, 'power');
+        // This cluster marks nodes NotReady so early that the next poll may come too late. A cordon causes a reconcile.
+        await ns.kubectl(['cordon', node]);
+        await ns.kubectl(['uncordon', node]);
+        await eventually('the budget makes up for the member that Kubernetes still counts as ready', async () => {
+          const { spec, status } = (await ns.get(allKinds.poddisruptionbudgets, 'vol')) ?? {};
+          assert.deepEqual([spec?.minAvailable, status?.currentHealthy, status?.disruptionsAllowed], [3, 3, 0]);
+        });
         const nodeLost = await condition(() => getMember(ns, lost), 'Ready', { status: 'False', reason: 'NodeLost' });
         t.diagnostic(`${lost}: ${nodeLost.message}`);
         assert.match(nodeLost.message ?? '', new RegExp(`node ${node} has not been ready since .* is replaced after`));
