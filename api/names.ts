@@ -382,4 +382,7 @@ export const NON_ROOT_ID = 65532;
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
+/** An etcd ID as etcd prints it. cozystack/etcd-operator pads the IDs in its status to 16 digits. */
+export const canonicalID = (id: string): string => id.replace(/^0+(?=.)/, '');
+
 export const isClusterID = (text: string): boolean => /^[0-9a-f]{1,16}$/.test(text);

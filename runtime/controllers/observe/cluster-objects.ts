@@ -2,7 +2,7 @@
 
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
+import { ANNOTATIONS, canonicalID, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
 import type {
   Observed,
@@ -36,7 +36,10 @@ export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterNa
     controllerUID: controllerUID(quorum),
     ...(metadata.annotations?.[ANNOTATIONS.closeArchive] === undefined ? {} : { closeRequested: true }),
     spec,
-    status: status ?? {},
+    // Releases up to cf96cb24 copied a padded ID from the EtcdCluster.
+    status: status?.clusterID?.startsWith('0')
+      ? { ...status, clusterID: canonicalID(status.clusterID) }
+      : (status ?? {}),
   };
 };
 

@@ -3,6 +3,7 @@
  * harm without this check.
  */
 
+import { canonicalID } from '../../../api/names.ts';
 import { type Fact, known, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedEtcdCluster, ObservedRestore } from '../../core/cluster/observed.ts';
 import { resources } from '../../ports/kube.ts';
@@ -21,7 +22,7 @@ const readEtcdCluster = async (
       exists: true,
       uid: etcdCluster.metadata.uid,
       deleting: etcdCluster.metadata.deletionTimestamp !== undefined,
-      clusterID: typeof clusterID === 'string' ? clusterID : undefined,
+      clusterID: typeof clusterID === 'string' ? canonicalID(clusterID) : undefined,
     });
   } catch (error) {
     return unknownFromError(error);

@@ -1,7 +1,7 @@
 /** Scenarios in which the operator takes over an existing cluster. */
 import assert from 'node:assert/strict';
 import { LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
-import { resources } from '../../../runtime/ports/kube.ts';
+import { type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { assertCanary } from '../canary.ts';
 import { assertGone } from '../final-state.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
@@ -11,6 +11,11 @@ const SERVICE = 'mydb';
 
 /** Starts three members behind a Service, and waits until the controller asks for confirmation. */
 const setUpExistingCluster = async (harness: Harness): Promise<void> => {
+  await startExistingCluster(harness);
+  await harness.until(awaitsConfirmation, 'the controller asks for confirmation');
+};
+
+const startExistingCluster = async (harness: Harness): Promise<void> => {
   const members = harness.etcd.bootstrap(3);
   const [first] = members;
   assert.ok(first);
@@ -22,7 +27,6 @@ const setUpExistingCluster = async (harness: Harness): Promise<void> => {
     endpoints: members.map(({ name }) => ({ addresses: [name] })),
   });
   harness.apply({ takeover: { service: SERVICE } });
-  await harness.until(awaitsConfirmation, 'the controller asks for confirmation');
 };
 
 const awaitsConfirmation = ({ quorum }: Harness): boolean =>
@@ -77,6 +81,24 @@ export const takeoverScenarios: readonly Scenario[] = [
       assert.ok(harness.pods.every(({ metadata }) => metadata.labels?.[LABELS.member] !== undefined));
     },
   },
+  ...[resources.etcdclusters, resources.etcdquorums].map(
+    (resource): Scenario => ({
+      name: `accepts a cluster ID with a leading zero in the status of ${resource.plural}`,
+      skipCrashes: true,
+      run: async (harness) => {
+        await (resource === resources.etcdclusters ? startExistingCluster : setUpExistingCluster)(harness);
+        const { clusterId } = await harness.etcd.clients.dial({ url: 'http://m0:2379' }).status();
+        harness.change<KubeObject>(resource, CLUSTER, (object) => {
+          Object.assign(object, { status: { clusterID: `0${clusterId}` } });
+        });
+        await harness.until(awaitsConfirmation, 'the controller asks for confirmation');
+        await confirmTakeover(harness);
+        await harness.settled();
+        assert.equal(harness.etcdCluster?.status?.clusterID, clusterId);
+      },
+      verify: assertCanary,
+    }),
+  ),
   {
     name: "skips the slot names that another operator's EtcdMembers have, and leaves those untouched",
     skipCrashes: true,
