@@ -96,10 +96,17 @@ const updateScheduleStatus = async (
   const { name, uid, namespace = '', ownerReferences = [] } = schedule.metadata;
   await patchStatus(ctx.kube, scheduleKind, ctx.caches.schedules, schedule, status, signal);
   const about = { kind: 'EtcdSnapshotSchedule', name, namespace, uid };
+  const owner = ownerReferences.find(({ kind }) => kind === 'EtcdCluster');
+  // Whoever wrote spec.backup looks at the Events of the EtcdCluster, not at those of the schedule.
+  const record = (event: Parameters<ScheduleContext['recordEvent']>[1]): void => {
+    ctx.recordEvent(about, event);
+    if (owner === undefined || event.type !== 'Warning') return;
+    ctx.recordEvent({ kind: owner.kind, name: owner.name, namespace, uid: owner.uid }, { ...event, essential: true });
+  };
   const gaps = describeNewGaps(schedule.status?.archive, status.archive);
   if (gaps.length > 0) {
     const message = gaps.toReversed().join('; ');
-    ctx.recordEvent(about, { type: 'Warning', reason: 'ArchiveGap', message, action: 'Archive', essential: true });
+    record({ type: 'Warning', reason: 'ArchiveGap', message, action: 'Archive', essential: true });
   }
   for (const now of status.conditions ?? []) {
     const before = schedule.status?.conditions?.find(({ type }) => type === now.type);
@@ -107,19 +114,13 @@ const updateScheduleStatus = async (
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
     if (now.reason === 'ArchiveGap' && gaps.length > 0) continue;
     // For a new EtcdCluster, Crossplane may create the schedule shortly before the EtcdQuorum.
-    if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
-    ctx.recordEvent(about, {
+    if (now.reason === 'ClusterNotFound' && owner !== undefined) continue;
+    record({
       type: now.type === 'BackupHealthy' && now.status === 'False' ? 'Warning' : 'Normal',
       reason: now.reason as Reason,
       message: now.message ?? '',
       action: 'Schedule',
     });
-    // Whoever has just applied the EtcdCluster looks at its Events, not at the schedule's.
-    const owner =
-      now.reason === 'BackupExists' ? ownerReferences.find(({ kind }) => kind === 'EtcdCluster') : undefined;
-    if (owner === undefined) continue;
-    const event = { type: 'Warning', reason: 'BackupExists', message: now.message ?? '', action: 'Schedule' } as const;
-    ctx.recordEvent({ kind: owner.kind, name: owner.name, namespace, uid: owner.uid }, { ...event, essential: true });
   }
 };
 

@@ -58,7 +58,7 @@ test('an archiver that stops responding keeps its last values, also across a res
   await h.run(5);
   assert.match(h.health(), /^False ArchiveLagging: .*does not respond/);
   assert.deepEqual([h.archive()?.windows, h.archive()?.lagSeconds], [[windowOf(1, 7)], undefined]);
-  assert.deepEqual(h.base.events, ['EtcdSnapshotSchedule backup ArchiveLagging']);
+  assert.deepEqual(h.base.events, ['EtcdSnapshotSchedule backup ArchiveLagging', 'EtcdCluster demo ArchiveLagging']);
 });
 
 const REPORTS: readonly [Partial<ArchiverHarness['agent']>, RegExp][] = [
@@ -123,7 +123,9 @@ test('each gap gets one Event, whether or not it was seen open', async () => {
     h.agent.archive = archive;
     h.base.ctx.archives.clear();
     await h.run(5);
-    assert.equal(h.base.events.filter((event) => event.endsWith('ArchiveGap')).length, events);
+    for (const about of ['EtcdSnapshotSchedule backup', 'EtcdCluster demo']) {
+      assert.equal(h.base.events.filter((event) => event === `${about} ArchiveGap`).length, events);
+    }
     assert.equal(await metric(h, 'archive_gaps'), gaps);
   }
   assert.equal(await metric(h, 'archive_last_gap_timestamp_seconds'), h.base.ctx.clock.now() / 1_000 - 5);

@@ -32,12 +32,14 @@ for (const [what, cause] of Object.entries(CAUSES)) {
     const harness = createBackupHarness(START);
     cause(harness);
     harness.apply({});
+    harness.etcdCluster();
     await harness.advance(MINUTE);
     const [ready] = harness.snapshots[0]?.status?.conditions ?? [];
     assert.equal(ready?.reason, 'SnapshotJobWaiting');
     assert.match(ready.message ?? '', new RegExp(QUOTA));
     assert.match(health(harness), new RegExp(`^False BackupBlocked: backup-\\d+ cannot start: .*${QUOTA}$`));
     assert.ok(harness.events.includes('EtcdSnapshotSchedule backup BackupBlocked'));
+    assert.ok(harness.events.includes('EtcdCluster demo BackupBlocked'));
 
     const patches = (): number => harness.writes.filter((write) => write.startsWith('patch')).length;
     const before = patches();
