@@ -17,7 +17,8 @@ export const authNotEnforced = ({ quorum, observed: { auth } }: ClusterState): C
   const { enabled, rootCredentialsSecretName: secret } = quorum?.spec.auth ?? {};
   if (enabled !== true || quorum?.spec.replicas === 0) return undefined;
   const reason = 'AuthNotEnforced';
-  if (!knownOr(auth?.enabled, quorum?.status.authEnabled === true)) {
+  // A member that rejects every login cannot be asked, but evidently requires one.
+  if (!knownOr(auth?.enabled, quorum?.status.authEnabled === true || auth?.accepted === 'none')) {
     return { reason, message: 'spec.auth is enabled, but etcd does not require clients to log in yet' };
   }
   if (auth?.accepted === undefined || auth.accepted === 'password' || secret === undefined) return undefined;

@@ -141,6 +141,7 @@ describe('a seed Pod', () => {
             quorum?.status?.conditions?.some(({ reason }) => reason === 'AuthCredentialsRejected') === true,
           'it is locked out',
         );
+        assert.doesNotMatch(JSON.stringify(harness.quorum?.status?.conditions), /does not require clients to log in/);
         harness.edit(reset);
         assert.equal(resets(await checkStep(harness)), true);
       },
