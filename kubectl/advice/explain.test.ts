@@ -222,6 +222,10 @@ describe('explain', () => {
       ['demo-1: node n2 is gone', 'Readiness probe failed: EOF', 'long ago'],
     );
     assert.match(explanationText(page, found), /^2 min ago +NodeLost: demo-1: node n2 is gone \[EtcdCluster\/demo\]$/m);
+
+    const routine = [...'abcdefghij'].map((pod) => event(1, 'EtcdCluster', 'demo', `opening ${pod}`, 'Serving'));
+    const crowded = await explain(harness, { events: known([...routine, ...events]) });
+    assert.equal(crowded.events.at(-1)?.message, 'long ago');
     harness.close();
   });
 });

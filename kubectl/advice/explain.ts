@@ -85,6 +85,8 @@ const eventTimestamp = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: 
   lastTimestamp ?? eventTime ?? firstTimestamp ?? metadata?.creationTimestamp ?? '';
 
 const MAX_EVENTS = 8;
+/** A bootstrap or rollout has so many Normal events that they would crowd out the Warning that preceded them. */
+const MAX_NORMAL_EVENTS = 5;
 
 /** Keeps the operator's events and all warnings. The rest is routine activity of Kubernetes and Crossplane. */
 const isRelevant = ({ type, reason = '', involvedObject }: Event): boolean =>
@@ -111,6 +113,7 @@ const selectEvents = (events: readonly Event[], conditionMessage: string): Event
   for (const event of sorted) {
     const { involvedObject, type = '', reason = '', message = '', count = 1 } = event;
     if (shown.length === MAX_EVENTS) break;
+    if (type !== 'Warning' && shown.filter((one) => one.type !== 'Warning').length === MAX_NORMAL_EVENTS) continue;
     const about = `${involvedObject.kind ?? '?'}/${involvedObject.name ?? '?'}`;
     const isSame = (one: EventSummary): boolean =>
       reason === PROBE_FAILED ? one.about === about : maskNumbers(one.message).endsWith(maskNumbers(message));
