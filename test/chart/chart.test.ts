@@ -274,6 +274,7 @@ describe('a value', async () => {
     ['etcdRepository=quay.io/coreos/etcd:v3.6.16', /etcdRepository.*does not match pattern/s],
     ['runtime.shards=17', /shards.*maximum/s],
     ['runtime.shards=3,runtime.replicas=2', /each of the 3 shards needs a replica/],
+    ['runtime.args={--shards=3},runtime.replicas=2', /each of the 3 shards needs a replica/],
     ['runtime.replicas=0', /replicas.*minimum/s],
     ['runtime.pod.containers[0].name=x', /additional properties 'containers' not allowed/],
   ] as const) {

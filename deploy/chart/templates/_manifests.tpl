@@ -35,8 +35,10 @@
 {{- $container := first $pod.containers }}
 {{- $args := $values.runtime.args }}
 {{- $shards := int ($values.runtime.shards | default 1) }}
+{{- if gt $shards 1 }}{{ $args = append $args (printf "--shards=%d" $shards) }}{{ end }}
+{{- /* The flag may also be in runtime.args, and the last one counts. */}}
+{{- range regexFindAll "--shards[= ][0-9]+" (join " " $args) -1 }}{{ $shards = int (regexFind "[0-9]+" .) }}{{ end }}
 {{- if gt $shards 1 }}
-{{- $args = append $args (printf "--shards=%d" $shards) }}
 {{- /* By default, enough replicas remain when one of three zones is lost. */}}
 {{- $replicas := int ($values.runtime.replicas | default (div (add1 (mul $shards 3)) 2)) }}
 {{- if lt $replicas $shards }}{{ fail (printf "runtime.replicas is %d, but each of the %d shards needs a replica" $replicas $shards) }}{{ end }}
