@@ -90,29 +90,25 @@ async function removeTree(directory: string): Promise<void> {
   }
 }
 
+/** A recursive `readdir` would fail altogether if any Pod's group is removed while it runs. */
+async function processesBelow(directory: string): Promise<number[]> {
+  const [listed, entries] = await Promise.all([
+    readFile(join(directory, 'cgroup.procs'), 'utf8').catch(() => ''),
+    readdir(directory, { withFileTypes: true }).catch(() => []),
+  ]);
+  const below = await Promise.all(
+    entries.filter((entry) => entry.isDirectory()).map(({ name }) => processesBelow(join(directory, name))),
+  );
+  return [...listed.split('\n').map(Number), ...below.flat()].filter((pid) => pid > 0);
+}
+
 /** Returns the host PIDs of all processes in the cluster's cgroups. */
 export async function processesInGroups(only?: 'containers'): Promise<number[]> {
-  const found = new Set<number>();
   const all = await hierarchies();
   // With cgroup v1, each hierarchy lists every container, and reading all of them takes seconds on a busy machine.
   const one = only === undefined ? undefined : all.find((root) => root.endsWith('/pids'));
-  for (const root of one === undefined ? all : [one]) {
-    const top = join(root, controlGroup);
-    let directories: string[];
-    try {
-      const below = await readdir(top, { recursive: true, withFileTypes: true });
-      directories = [top, ...below.filter((e) => e.isDirectory()).map((e) => join(e.parentPath, e.name))];
-    } catch {
-      continue;
-    }
-    for (const directory of directories) {
-      try {
-        const listed = await readFile(join(directory, 'cgroup.procs'), 'utf8');
-        for (const line of listed.split('\n')) if (Number(line) > 0) found.add(Number(line));
-      } catch {
-        // The group was removed in the meantime.
-      }
-    }
-  }
-  return [...found];
+  const found = await Promise.all(
+    (one === undefined ? all : [one]).map((root) => processesBelow(join(root, controlGroup))),
+  );
+  return [...new Set(found.flat())];
 }
