@@ -470,22 +470,30 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   // The EtcdQuorum is gone, or is that of a reapplied EtcdCluster, by the time that the volume is retained.
   const bootstrapSource =
     s.quorum === undefined || member.deleting ? before.bootstrapSource : bootstrapSourceURI(s.quorum.spec);
-  const next: EtcdMemberStatus = {
+  const isOccupied = incarnation !== undefined;
+  // This replaces the whole status, so the compiler asks for every field.
+  // `emptiedStatus` lists those that outlive a member.
+  const next: EtcdMemberStatus = omitUndefined({
     phase: reported.phase,
-    ...omitUndefined({ incarnation }),
-    ...(memberID === undefined || incarnation === undefined ? {} : { memberID }),
-    ...omitUndefined({ clusterID, clusterUID, podName: name }),
-    ...(pod === undefined ? {} : { podUID: pod.uid }),
-    ...(name === undefined || slot.memory ? {} : { pvcName: name }),
-    ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
-    ...(version === undefined || incarnation === undefined ? {} : { version }),
-    ...omitUndefined({ readyDetails: reported.details, dataDifference, bootstrapSource }),
+    incarnation,
+    memberID: isOccupied ? memberID : undefined,
+    clusterID,
+    clusterUID,
+    podName: name,
+    podUID: pod?.uid,
+    pvcName: slot.memory ? undefined : name,
+    isVoter: isOccupied ? isVoter : undefined,
+    isLeader: isOccupied ? isLeader(s, slot) : undefined,
+    version: isOccupied ? version : undefined,
+    readyDetails: reported.details,
+    dataDifference,
+    bootstrapSource,
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },
       Synced: { status: 'True', reason: 'Settled', message: 'this member is managed by the operator' },
     }),
-  };
+  } satisfies Record<keyof EtcdMemberStatus, unknown>);
   // Absent details equal empty ones, so that an operator upgrade does not rewrite the status of healthy members.
   return equalJson({ readyDetails: {}, ...next }, { readyDetails: {}, ...before }) ? undefined : next;
 };
