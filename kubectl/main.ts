@@ -49,6 +49,7 @@ const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connecti
   return {
     kube: createKube(config),
     namespace,
+    isNamespaceExplicit: flags.namespace !== undefined,
     deadlineMs: flags.requestTimeout,
     kubectl: kubectlFor(flags, namespace),
     metrics: (of, name, options) =>

@@ -41,6 +41,8 @@ export type CommandContext = {
 export type Connection = {
   readonly kube: Kube;
   readonly namespace: string;
+  /** Whether `--namespace` chose it, rather than the kubeconfig or the Pod that the command runs in. */
+  readonly isNamespaceExplicit?: boolean;
   readonly deadlineMs: number | undefined;
   /**
    * Formats kubectl commands for the user to copy, with the flags that select this Kubernetes cluster and namespace.

@@ -9,7 +9,8 @@ import { HELM_KEEP } from './core/keep.ts';
 import type { Edit, Plan } from './core/migration.ts';
 import { type Json, KINDS, type Live } from './core/objects.ts';
 
-type Release = { readonly manifest: string };
+type Hook = { readonly kind?: string; readonly name?: string; readonly events?: readonly string[] };
+type Release = { readonly manifest: string; readonly hooks?: readonly Hook[] };
 
 const MAX_RELEASE_BYTES = 64 << 20;
 
@@ -18,6 +19,17 @@ export const decodeRelease = (data: string): Release =>
   JSON.parse(gunzipSync(Buffer.from(atob(data), 'base64'), { maxOutputLength: MAX_RELEASE_BYTES }).toString());
 
 export const encodeRelease = (release: Release): string => btoa(gzipSync(JSON.stringify(release)).toString('base64'));
+
+export const preUpgradeJobs = (data: string): string[] | undefined => {
+  try {
+    const { hooks } = decodeRelease(data);
+    return (hooks ?? []).flatMap(({ kind, name = '', events }) =>
+      kind === 'Job' && events?.includes('pre-upgrade') ? [name] : [],
+    );
+  } catch {
+    return undefined;
+  }
+};
 
 export const releaseEdit = async (
   { metadata: { name }, data }: Live<'secret'>,

@@ -1,6 +1,7 @@
 /** Prints the plans, asks for confirmation and migrates the clusters one after the other. */
 import { plainText } from '../../api/util/plain-text.ts';
 import { pluralize } from '../../api/util/pluralize.ts';
+import { isKubeError } from '../../runtime/ports/kube.ts';
 import { type CommandContext, serializeReport } from '../cli/command.ts';
 import { CommandError } from '../cli/command-error.ts';
 import { KINDS } from './core/objects.ts';
@@ -71,9 +72,28 @@ const confirm = async (ctx: CommandContext, { undoes }: Request, count: number):
   return answer?.trim() === 'yes';
 };
 
+/**
+ * The clusters in other namespaces, as refusals. cozystack/etcd-operator's command searches all namespaces by default,
+ * and a hook that was written for it would take exit code 0 for a completed migration.
+ */
+const missedClusters = async (api: Api, request: Request): Promise<ClusterReport[]> => {
+  const elsewhere = await survey(api, undefined, request).catch((error: unknown) => {
+    if (isKubeError(error, 'Forbidden')) return [];
+    throw error;
+  });
+  return elsewhere
+    .filter(({ report }) => report.stage !== 'Done')
+    .map(({ report: { namespace, name } }) => ({
+      namespace,
+      name,
+      stage: 'Refused',
+      says: [`It is not in the current namespace. Add -n ${namespace}, or -A for all namespaces.`],
+    }));
+};
+
 /** Returns the exit code. */
 export const migrateClusters = async (ctx: CommandContext, request: Request): Promise<number> => {
-  const { kube, namespace, deadlineMs } = await ctx.connect();
+  const { kube, namespace, isNamespaceExplicit, deadlineMs } = await ctx.connect();
   const api = { kube, call: { signal: ctx.signal, deadlineMs } };
   const only = request.settings.allNamespaces ? undefined : namespace;
   const candidates = await survey(api, only, request);
@@ -88,7 +108,11 @@ export const migrateClusters = async (ctx: CommandContext, request: Request): Pr
     if (request.name !== undefined && !request.undoes) throw new CommandError(nothing);
     print(nothing);
   }
-  const clusters = candidates.map(({ report }) => report);
+  const mayHaveMissed = request.applies && !request.undoes && only !== undefined && isNamespaceExplicit !== true;
+  const clusters =
+    candidates.length === 0 && mayHaveMissed
+      ? await missedClusters(api, request)
+      : candidates.map(({ report }) => report);
   for (const report of clusters) print(clusterText(ctx.page, report, toYaml));
   const pending = candidates.filter(({ migration }) => migration !== undefined);
   if (pending.length > 0 && request.applies && (request.isConfirmed || (await confirm(ctx, request, pending.length)))) {

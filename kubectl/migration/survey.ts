@@ -9,6 +9,7 @@ import { ALL_KINDS, KINDS, type Live, type Objects } from './core/objects.ts';
 import { planMigration, plannedSpec } from './core/plan.ts';
 import { clusterOf, type Observed, type Step } from './core/step.ts';
 import { nextUndoStep } from './core/undo.ts';
+import { preUpgradeJobs } from './helm.ts';
 import { preflight } from './preflight.ts';
 import { type Api, dnsNames, listObjects, type Scope } from './read.ts';
 import { decodeRecord } from './record.ts';
@@ -37,7 +38,7 @@ export const planFound = async (scope: Scope, { settings, applies }: Request, fo
   const { namespace } = scope;
   const refused = (says: readonly string[]): Candidate => ({ report: { namespace, ...found, stage: 'Refused', says } });
   const objects = await listObjects(scope, namespace, ALL_KINDS);
-  const { plan, refusals } = planMigration({ namespace, objects, settings, dnsNames }, found);
+  const { plan, refusals } = planMigration({ namespace, objects, settings, dnsNames, preUpgradeJobs }, found);
   if (plan === undefined) return refused(refusals);
   const notes = settings.skipBackup || plannedSpec(plan, objects).backup !== undefined ? [] : [NO_BACKUP];
   const reasons = [...(refusals.length > 0 ? refusals : await preflight(scope, plan)), ...(applies ? notes : [])];

@@ -5,7 +5,7 @@ import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
 import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
 import { MIGRATION } from '../../migration/core/migration.ts';
-import type { Json } from '../../migration/core/objects.ts';
+import { type Json, KINDS } from '../../migration/core/objects.ts';
 import { decodeRelease } from '../../migration/helm.ts';
 import { POLICY_BINDINGS } from '../../migration/preflight.ts';
 import { decodeRecord, encodeRecord } from '../../migration/record.ts';
@@ -58,6 +58,36 @@ describe('kubectl etcd migrate', () => {
     assert.equal((await world.run({ apply: true, skipBackup: true }, { answer: () => '' })).code, 4);
     assert.match((await world.run({ source: 'bitnami' })).output, /^Found no cluster/);
     assert.deepEqual(world.writes, []);
+  });
+
+  it('fails if --apply finds clusters only in other namespaces', async () => {
+    const world = await worldWith();
+    const hook = { apply: true, yes: true, skipControllerCheck: true, agentImage: 'agent' };
+    assert.equal((await world.run(hook)).code, 0);
+    world.api.store.put(KINDS.aenixCluster, { metadata: { name: 'etcd', namespace: 'tenant-a' }, spec: {} });
+    const { code, output } = await world.run(hook);
+    assert.equal(code, 2);
+    assert.match(output, /tenant-a\/etcd.*Add -n tenant-a/s);
+    assert.equal((await world.run({})).code, 0);
+    assert.deepEqual(world.writes, []);
+  });
+
+  it("warns of Bitnami's pre-upgrade Job only if the release may have it", async () => {
+    const warns = async (setup: Setup): Promise<boolean> =>
+      /preUpgradeJob/.test((await (await worldWith(setup)).run({ skipBackup: true })).output);
+    assert.equal(await warns((world) => installRelease(world, bitnami(world), ['mydb-pre-upgrade'])), true);
+    assert.equal(await warns((world) => installRelease(world, bitnami(world), ['parent-schema'])), false);
+    for (const [chart, expected] of [
+      ['etcd-8.12.0', false],
+      ['etcd-12.0.20', true],
+    ] as const) {
+      const withoutRelease: Setup = async (world) => {
+        await SETUPS.bitnami(world);
+        world.remove('secret', 'sh.helm.release.v1.mydb.v1');
+        world.set('statefulSet', 'mydb', { metadata: { labels: { 'helm.sh/chart': chart } } });
+      };
+      assert.equal(await warns(withoutRelease), expected, chart);
+    }
   });
 
   it('prints the time and the changes for Git, but no password', async () => {
@@ -308,7 +338,7 @@ describe('kubectl etcd migrate', () => {
   it("warns about Bitnami's Job, blocked snapshots and lost DNS names", async () => {
     const world = await worldWith(SETUPS.bitnami);
     world.set('networkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } });
-    assert.match(String((await world.apply()).warnings), /preUpgradeJob.*egress of snapshot Pods/);
+    assert.match(String((await world.apply()).warnings), /egress of snapshot Pods/);
     assert.match(
       String((await (await worldWith(SETUPS.adoptedByCozystack)).apply()).warnings),
       /mydb-headless stop resolving/,

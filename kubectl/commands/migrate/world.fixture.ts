@@ -224,13 +224,14 @@ export class World implements Site {
   }
 }
 
-export const installRelease = (world: World, manifests: readonly Manifest[]): Promise<void> => {
+export const installRelease = (world: World, manifests: readonly Manifest[], jobs: string[] = []): Promise<void> => {
+  const hooks = jobs.map((name) => ({ kind: 'Job', name, events: ['pre-upgrade'] }));
   const manifest = manifests.map((one) => `---\n# Source: etcd/templates/all.yaml\n${stringify(one)}`).join('');
   const release = object(
     'v1',
     'Secret',
     'sh.helm.release.v1.mydb.v1',
-    { data: { release: encodeRelease({ manifest }) } },
+    { data: { release: encodeRelease({ manifest, hooks }) } },
     { labels: { owner: 'helm', name: 'mydb', version: '1' } },
   );
   return createAll(world, [...certificates(world), ...manifests, release]);

@@ -118,11 +118,15 @@ export const planClientTls = (
   operatorSecret: string | undefined,
 ): { readonly spec: Json; readonly secrets: readonly Provided[] } => {
   const { serverSecret, clientSecret } = p.settings;
-  const [old, trusted] = [secretOf(etcd, 'cert-file'), secretOf(etcd, 'trusted-ca-file')];
+  const [old, trusted] = [secretOf(p.objects, etcd, 'cert-file'), secretOf(p.objects, etcd, 'trusted-ca-file')];
   const server = successorOf(p, 'server', old);
   const serverSecretRef = { name: server.name };
   // etcd requires client certificates as soon as it has a CA for them.
   if (!etcd.flags['trusted-ca-file'] && !clientSecret) return { spec: { serverSecretRef }, secrets: [server] };
+  if (etcd.flags['trusted-ca-file'] && trusted === undefined)
+    p.refuseUnlessNamed(
+      "--trusted-ca-file does not lead to a Secret, so new members may reject today's clients. They trust the ca.crt of their server Secret.",
+    );
   const issuerRef = clientIssuer(p, trusted);
   const template = serverSecret === undefined ? certificateOf(p.objects, old?.name)?.spec : undefined;
   // With Secrets, members trust the clients of the server's ca.crt. Only certManager allows a separate CA.

@@ -11,6 +11,9 @@ export type EtcdProcess = {
   readonly flags: Readonly<Record<string, string>>;
 };
 
+const hasKey = (objects: Objects, { name, key }: SecretKey): boolean =>
+  find(objects, 'secret', name)?.data?.[key] !== undefined;
+
 export const commandLine = ({ command = [], args = [] }: Container): string => [...command, ...args].join(' ');
 
 export const etcdContainer = (pod: PodSpec | undefined): Container | undefined => {
@@ -72,11 +75,31 @@ export const mountOf = (
   );
 };
 
-/** The Secret that provides the file in a flag. */
-export const secretOf = (etcd: EtcdProcess, flag: string): SecretKey | undefined => {
-  const mount = mountOf(etcd, flag);
-  const { secretName: name, items } = etcd.pod.volumes?.find((one) => one.name === mount?.volume)?.secret ?? {};
-  return mount === undefined || name === undefined
-    ? undefined
-    : { name, key: items?.find(({ path }) => path === mount.path)?.key ?? mount.path };
+/** The Secret that provides the file in a flag, directly or through a projected volume. */
+export const secretOf = (objects: Objects, etcd: EtcdProcess, flag: string): SecretKey | undefined => {
+  const { volume, path = '' } = mountOf(etcd, flag) ?? {};
+  const { secret, projected } = etcd.pod.volumes?.find(({ name }) => name === volume) ?? {};
+  if (secret?.secretName !== undefined)
+    return { name: secret.secretName, key: secret.items?.find((item) => item.path === path)?.key ?? path };
+  return (projected?.sources ?? [])
+    .flatMap(({ secret: { name = '', items } = {} }) => {
+      const key = items === undefined ? path : items.find((item) => item.path === path)?.key;
+      return key === undefined ? [] : [{ name, key }];
+    })
+    .findLast((one) => hasKey(objects, one));
+};
+
+/** The Secret that provides an environment variable. As in the kubelet, `env` overrides `envFrom`. */
+export const secretOfVariable = (
+  objects: Objects,
+  { container }: EtcdProcess,
+  variable: string,
+): SecretKey | undefined => {
+  const given = container.env?.findLast(({ name }) => name === variable);
+  const { name = '', key } = given?.valueFrom?.secretKeyRef ?? {};
+  if (given !== undefined) return key === undefined ? undefined : { name, key };
+  return (container.envFrom ?? [])
+    .filter(({ prefix = '' }) => variable.startsWith(prefix))
+    .map(({ secretRef, prefix = '' }) => ({ name: secretRef?.name ?? '', key: variable.slice(prefix.length) }))
+    .findLast((one) => hasKey(objects, one));
 };

@@ -39,6 +39,8 @@ export type Planning = {
   readonly settings: Settings;
   /** The DNS names in a Base64-encoded certificate. */
   dnsNames(certificate: string | undefined): readonly string[];
+  /** The Jobs that an encoded Helm release runs before an upgrade. Undefined if it cannot be decoded. */
+  preUpgradeJobs(release: string): readonly string[] | undefined;
   warn(text: string): void;
   refuse(text: string): void;
   /** For a loss that the user accepts by naming the cluster, which makes it a warning. */

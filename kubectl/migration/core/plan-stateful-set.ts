@@ -45,13 +45,20 @@ const checkScripts = (p: Planning, { source, name }: Found, { pod, container, fl
       `A script in StatefulSet ${name} adds or removes members, which can cost the quorum. First change it to start etcd directly.`,
     );
   }
-  if (source === 'bitnami')
-    p.warn(
-      'From chart version 11, set preUpgradeJob.enabled=false before any further upgrade, because that Job removes the new members.',
-    );
   const others = pod.containers.filter((one) => one !== container).map((one) => one.name);
   if (others.length === 0 || source === 'aenix') return;
   p.refuseUnlessNamed(`The other containers (${others.join(', ')}) stop for good when the old members are replaced.`);
+};
+
+/** Without a stored release, as under Argo CD, only the chart's version tells whether it may have the Job. */
+const mayHavePreUpgradeJob = ({ objects, preUpgradeJobs }: Planning, { metadata }: Live<'statefulSet'>): boolean => {
+  const release = metadata.annotations?.['meta.helm.sh/release-name'];
+  const [newest] = all(objects, 'secret')
+    .filter(({ metadata: { labels } }) => labels?.owner === 'helm' && labels.name === release)
+    .toSorted((a, b) => Number(b.metadata.labels?.version) - Number(a.metadata.labels?.version));
+  const jobs = preUpgradeJobs(newest?.data?.release ?? '');
+  const major = /-(\d+)\.\d+\.\d+/.exec(metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
+  return jobs?.some((job) => job.startsWith(`${metadata.name}-`)) ?? (major === undefined || Number(major) >= 11);
 };
 
 const INSTALLER_KEYS = /^(meta\.helm\.sh|argocd\.argoproj\.io|\w+\.toolkit\.fluxcd\.io)\//;
@@ -150,6 +157,10 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     p.refuse(`The StatefulSet has ${pods.length} of ${replicas} Pods. Wait until it is complete.`);
   checkOwnership(p, set, aenix);
   checkScripts(p, found, etcd);
+  if (found.source === 'bitnami' && mayHavePreUpgradeJob(p, set))
+    p.warn(
+      "Set preUpgradeJob.enabled=false before any further upgrade, because the chart's Job removes the new members.",
+    );
 
   const running = imageVersion(etcdContainer(pods[0]?.spec));
   const version = settings.version ?? running;

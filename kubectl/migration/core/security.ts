@@ -1,22 +1,26 @@
 /** Carries TLS and authentication over to the new spec. Neither is weakened without the user's consent. */
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Provided, peerFromNewCA, planClientTls, successorOf, supplied } from './certificates.ts';
-import { type EtcdProcess, isOn, secretOf } from './etcd-process.ts';
+import { type EtcdProcess, isOn, secretOf, secretOfVariable } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
 import { find, type Json, type Live } from './objects.ts';
 
 type Security = { readonly spec: Json; readonly secrets: readonly Provided[] };
 
+const PASSWORD = 'ETCD_ROOT_PASSWORD';
+
 /** Bitnami's Secret has the password under another key than the operator reads, so it is copied. */
 const rootPassword = (p: Planning, etcd: EtcdProcess): Provided | undefined => {
   if (p.settings.authSecret !== undefined) return supplied(p, p.settings.authSecret);
-  const variable = etcd.container.env?.find(({ name }) => /^ETCD_ROOT_PASSWORD(_FILE)?$/.test(name));
-  if (variable === undefined || p.settings.rootWithoutPassword) return undefined;
-  const from = variable.valueFrom?.secretKeyRef ?? secretOf(etcd, 'root-password-file');
+  const isFile = 'root-password-file' in etcd.flags;
+  const variable = isFile ? `${PASSWORD}_FILE` : PASSWORD;
+  const isSet = isFile || 'root-password' in etcd.flags || etcd.container.env?.some(({ name }) => name === PASSWORD);
+  if (!isSet || p.settings.rootWithoutPassword) return undefined;
+  const from = isFile ? secretOf(p.objects, etcd, 'root-password-file') : secretOfVariable(p.objects, etcd, PASSWORD);
   const password = find(p.objects, 'secret', from?.name)?.data?.[from?.key ?? ''];
   if (password === undefined)
     p.refuse(
-      `${variable.name} does not lead to a Secret. Create one with the root password in the key password, and pass --auth-secret NAME.`,
+      `${variable} does not lead to a Secret. Create one with the root password in the key password, and pass --auth-secret NAME.`,
     );
   const name = `${p.target}-root`;
   return { name, manifests: [{ kind: 'secret', name, body: { data: { password } } }] };
@@ -39,7 +43,7 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
   const peer = usesPeerAutoTLS(etcd)
     ? peerFromNewCA(p)
     : flags['peer-cert-file'] || peerSecret
-      ? successorOf(p, 'peer', secretOf(etcd, 'peer-cert-file'))
+      ? successorOf(p, 'peer', secretOf(p.objects, etcd, 'peer-cert-file'))
       : undefined;
   for (const flag of Object.keys(flags).filter((one) => /crl-file$|-allowed-/.test(one)))
     p.refuseUnlessNamed(`New members accept certificates that --${flag} rejects today.`);
