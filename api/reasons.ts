@@ -364,6 +364,8 @@ export const REASONS = {
   LastSnapshotTaken:
     "The deleted EtcdCluster's data is in the snapshot named in the message. To use it, reference it in bootstrap.restore of a new EtcdCluster.",
   BackupFresh: 'The last good snapshot is recent enough. No action is needed.',
+  VolumesExist:
+    'The namespace has volumes of a previous etcd with the same name, whose data this cluster does not have. Restore from one of them, or set spec.storage.ifExists to Ignore.',
   BackupExists:
     "The backup destination holds data under this cluster's name that the cluster does not have. List it with kubectl etcd restore, then restore it or set spec.backup.ifExists to Ignore.",
   BackupNotConfigured:

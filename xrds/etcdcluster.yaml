@@ -702,6 +702,13 @@ spec:
                         Allows another storageClassName or a smaller size after bootstrap. The operator then replaces
                         the members one at a time and deletes their old volumes, which needs room for one more member.
                         Has no effect with medium Memory.
+                    ifExists:
+                      type: string
+                      enum: [Wait, Ignore]
+                      description: >-
+                        What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name,
+                        such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore
+                        starts empty. If unset, the cluster starts empty and reports VolumesExist.
                     retention:
                       type: string
                       enum: [Delete, Retain]

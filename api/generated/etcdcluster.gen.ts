@@ -40,6 +40,10 @@ export type EtcdClusterRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupport
  */
 export type EtcdClusterStorageMedium = '' | 'Memory';
 /**
+ * What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.
+ */
+export type EtcdClusterStorageIfExists = 'Wait' | 'Ignore';
+/**
  * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
  */
 export type EtcdClusterStorageRetention = 'Delete' | 'Retain';
@@ -738,6 +742,10 @@ export interface EtcdClusterStorage {
    * Allows another storageClassName or a smaller size after bootstrap. The operator then replaces the members one at a time and deletes their old volumes, which needs room for one more member. Has no effect with medium Memory.
    */
   replaceVolumes?: boolean;
+  /**
+   * What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.
+   */
+  ifExists?: EtcdClusterStorageIfExists;
   /**
    * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
    */

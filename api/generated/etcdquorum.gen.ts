@@ -7,6 +7,10 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdQuorumMedium = '' | 'Memory';
 /**
+ * Copied from spec.storage.ifExists of the EtcdCluster.
+ */
+export type EtcdQuorumIfVolumesExist = 'Wait' | 'Ignore';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdQuorumRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -869,6 +873,10 @@ export interface EtcdQuorumSpec {
    * Whether members are replaced if their volume has another class or is larger than requested.
    */
   replaceVolumes?: boolean;
+  /**
+   * Copied from spec.storage.ifExists of the EtcdCluster.
+   */
+  ifVolumesExist?: EtcdQuorumIfVolumesExist;
   /**
    * Whether members are moved off a node or zone whose loss would cost the quorum.
    */
@@ -1881,6 +1889,19 @@ export interface EtcdQuorumDecision {
    */
   next?: string;
 }
+/**
+ * Set with OldMemberDown if the Service in spec.takeover selects none of the old members.
+ */
+export interface EtcdQuorumConditionDetailUnselectedBy {
+  /**
+   * The Service.
+   */
+  service: string;
+  /**
+   * The StatefulSet whose selector it needs.
+   */
+  statefulSet: string;
+}
 export interface EtcdQuorumConditionDetailRecoveryOption {
   /**
    * When to choose this option, and what it loses.
@@ -1928,6 +1949,10 @@ export interface EtcdQuorumConditionDetail {
    * ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.
    */
   unknownMemberID?: string;
+  /**
+   * Set with OldMemberDown if the Service in spec.takeover selects none of the old members.
+   */
+  unselectedBy?: EtcdQuorumConditionDetailUnselectedBy;
   /**
    * Set with RepairDelayed and RepairExhausted. The reason of the problem that the repairs did not fix.
    */
@@ -2027,6 +2052,10 @@ export interface EtcdQuorumStatus {
    * Members that are resuming from the retained volumes of a deleted EtcdCluster of this name. Cleared once the volumes belong to this cluster.
    */
   returning?: EtcdQuorumReturning;
+  /**
+   * PersistentVolumeClaims of a previous etcd with this name, whose data the cluster does not have.
+   */
+  previousVolumes?: string[];
   /**
    * The result of the last search for this cluster's backups before bootstrap.
    */

@@ -14,4 +14,5 @@ spec:
       matchExpressions:
         - {key: namespace.cozystack.io/etcd, operator: Exists}
   defaults:
-    storage: {retention: Delete}
+    # A tenant that was not migrated must not get an empty etcd beside the volumes with its data.
+    storage: {retention: Delete, ifExists: Wait}

@@ -132,6 +132,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),
         ...(cluster.spec.bootstrap?.restore === undefined ? {} : { restore: cluster.spec.bootstrap.restore }),
         ...omitUndefined({
+          ifVolumesExist: cluster.spec.storage?.ifExists,
           backup: backupSpec(cluster),
           recovery: cluster.spec.recovery,
           takeover: takeoverSpec(cluster),

@@ -15,6 +15,7 @@ export type Subject = {
   readonly formerVersion?: string | undefined;
   /** The operator's machine-readable details. Advice never depends on the wording of a message. */
   readonly details?: Details | undefined;
+  readonly isBootstrapped?: boolean | undefined;
   /** Whether the cluster is still being created from `spec.bootstrap.restore`. */
   readonly isBootstrapRestore?: boolean | undefined;
   /** Whether a new cluster is reading its backup destination, or restoring what it found there. */
@@ -33,6 +34,8 @@ export type Subject = {
   readonly isOnlyMember?: boolean | undefined;
   /** The EtcdCluster's `status.takenNames`. */
   readonly takenNames?: readonly string[] | undefined;
+  /** The EtcdQuorum's `status.previousVolumes`. */
+  readonly previousVolumes?: readonly string[] | undefined;
   readonly member?: string | undefined;
   readonly pod?: string | undefined;
   readonly node?: string | undefined;
@@ -62,6 +65,25 @@ export const editField =
   ({ cluster }, kubectl) => [
     { purpose: `${verb} ${what} in the EtcdCluster`, command: kubectl(`edit etcdcluster ${cluster}`) },
   ];
+
+/** Status fields are untrusted text, and the user pastes the commands into a shell. */
+export const isObjectName = (text: string): boolean => /^[a-z0-9][a-z0-9.-]*$/.test(text);
+
+/** While their Service does not select the adopted members, any other remedy would make things worse. */
+export const unlessUnselected =
+  (otherwise: ActionBuilder): ActionBuilder =>
+  (subject, kubectl) => {
+    const { service = '', statefulSet = '' } = subject.details?.unselectedBy ?? {};
+    if (![service, statefulSet].every(isObjectName)) return otherwise(subject, kubectl);
+    const selector = kubectl(`get statefulset ${statefulSet} --subresource=scale -o jsonpath={.status.selector}`);
+    return [
+      {
+        purpose:
+          'restart no Pod; suspend the Helm release or GitOps application that changed the Service, and restore it',
+        command: kubectl(`set selector service ${service} "$(${selector})"`),
+      },
+    ];
+  };
 
 export const freeNames: ActionBuilder = (subject, kubectl) => {
   // Status fields are untrusted text, and the user pastes these commands into a shell.

@@ -5,7 +5,7 @@
 
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { removableMemberID } from '../cluster/details.ts';
-import { type ActionBuilder, editField, listSnapshots, type Subject, watch } from './actions.ts';
+import { type ActionBuilder, editField, isObjectName, listSnapshots, type Subject, watch } from './actions.ts';
 
 /** A Pod and its volume have the same name. */
 export const describeVolume: ActionBuilder = ({ pod }, kubectl) =>
@@ -188,3 +188,32 @@ export const checkStore: ActionBuilder = (subject, kubectl) =>
         'if the address and name in the message are correct, fix the store and the restore continues automatically. Otherwise, correct',
       )(subject, kubectl)
     : listSnapshots(subject, kubectl);
+
+/** Where etcd.aenix.io keeps the database. Bitnami's chart uses `data` in place of `default.etcd`. */
+const DATABASE_PATH = 'default.etcd/member/snap/db';
+
+export const decideAboutVolumes: ActionBuilder = (subject, kubectl) => {
+  const { cluster, previousVolumes = [], isBootstrapped } = subject;
+  const volumes = previousVolumes.filter(isObjectName);
+  const [claimName] = volumes;
+  const giveUp = editField('spec.storage.ifExists to Ignore', 'only to do without that data, set')(subject, kubectl);
+  if (claimName === undefined) return giveUp;
+  const source = { pvc: { claimName, subPath: DATABASE_PATH }, skipHashCheck: true };
+  const patch = JSON.stringify({ spec: { bootstrap: { restore: { source } } } });
+  return [
+    {
+      purpose: 'check that no Pod uses the volumes; if the previous etcd still runs, migrate it instead',
+      command: kubectl(`describe pvc ${volumes.join(' ')}`),
+    },
+    {
+      purpose:
+        "restore from the member that stopped last, with the path data/member/snap/db if Bitnami's chart created it",
+      command: kubectl(
+        isBootstrapped === true
+          ? `etcd restore ${cluster} pvc://${claimName}/${DATABASE_PATH} --skip-hash-check`
+          : `patch etcdcluster ${cluster} --type=merge -p '${patch}'`,
+      ),
+    },
+    ...giveUp,
+  ];
+};

@@ -238,6 +238,8 @@ const collectRemedies = (
     volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
     smallestVolumeSize: ifKnown(observed.etcdCluster)?.status?.smallestVolumeSize,
     takenNames: ifKnown(observed.etcdCluster)?.status?.takenNames,
+    previousVolumes: ifKnown(observed.quorum)?.status?.previousVolumes,
+    isBootstrapped: status.clusterID !== undefined,
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
     startsFromBackups: startsFromBackups(observed),
     hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),

@@ -30,6 +30,7 @@ import {
   showPolicies,
   showSecretRefs,
   startRecovery,
+  unlessUnselected,
   waitForQuorum,
   watch,
 } from './actions.ts';
@@ -48,6 +49,7 @@ import {
   checkGrowth,
   checkStore,
   cordonNode,
+  decideAboutVolumes,
   describeSeedPod,
   describeVolume,
   describeVolumes,
@@ -307,7 +309,7 @@ const GROUPS = [
   { reasons: ['QuorumOnOneNode', 'QuorumInOneZone'], suggest: moveMember, page: 'docs/guides/placement.md' },
   {
     reasons: ['OldMemberDown'],
-    suggest: combine(describePod, showEtcdLogs(' --all-containers')),
+    suggest: unlessUnselected(combine(describePod, showEtcdLogs(' --all-containers'))),
     page: 'docs/runbooks/README.md#an-adopted-member-is-down',
   },
   { reasons: ['NodeLost'], suggest: handleLostNode, page: 'docs/runbooks/node-failure.md' },
@@ -380,7 +382,11 @@ const GROUPS = [
   },
 
   // Quorum is lost. The condition lists the recovery options, and the runbook explains what they lose.
-  { reasons: ['QuorumLost'], suggest: combine(waitForQuorum, bringNodesBack, startRecovery), page: QUORUM_LOSS },
+  {
+    reasons: ['QuorumLost'],
+    suggest: unlessUnselected(combine(waitForQuorum, bringNodesBack, startRecovery)),
+    page: QUORUM_LOSS,
+  },
   {
     reasons: ['RecoveryBlocked'],
     suggest: combine(waitForQuorum, bringNodesBack, startRecovery),
@@ -408,6 +414,7 @@ const GROUPS = [
     suggest: unlessStartingFromBackups(combine(watch, describeRestores)),
     page: RESTORES,
   },
+  { reasons: ['VolumesExist'], suggest: decideAboutVolumes, page: `${DISASTER}#volumes-of-a-previous-etcd` },
   { reasons: ['BackupExists'], suggest: decideAboutBackups, page: DISASTER },
   { reasons: ['ArchiveOpen'], suggest: closeOriginal, page: `${DISASTER}#a-cluster-waits-before-it-starts` },
   {

@@ -29,6 +29,7 @@ import { observeHistory } from './observe/history.ts';
 import { isLocalVolume } from './observe/nodes.ts';
 import { observePlaces } from './observe/places.ts';
 import { observedPod } from './observe/pods.ts';
+import { observePreviousVolumes } from './observe/previous-volumes.ts';
 import { observedVolume } from './observe/volumes.ts';
 import { observeTakeover } from './takeover/observe.ts';
 import { listOldEndpoints, trustedOldMembers } from './takeover/old-members.ts';
@@ -118,9 +119,10 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const archive = findOwnArchive(ctx.caches.schedules.byIndex(clusterKey(cluster)));
   const restores = observedRestores(ctx, cluster, archive);
   const hasUsers = ctx.caches.users.byIndex(clusterKey(cluster)).some(({ status }) => status?.secretName !== undefined);
-  const [membership, retained, hasLocalVolume, history, { etcdCluster, namespaceTerminating }] = await Promise.all([
+  const [membership, retained, previousVolumes, hasLocalVolume, history, owners] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
     observeRetainedVolumes(ctx, cluster, quorum, signal),
+    observePreviousVolumes(ctx, cluster, quorum, signal),
     observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
     observeHistory(ctx, cluster, pods, signal),
     observeEtcdClusterAndNamespace(ctx, cluster, mustReadEtcdCluster({ members, quorum, budget, restores }), signal),
@@ -130,8 +132,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     namespace: cluster.namespace,
     cluster: cluster.name,
     now: ctx.clock.now(),
-    namespaceTerminating,
-    etcdCluster,
+    ...owners,
     quorum,
     foreign: observeForeign(ctx, cluster, new Set(members.map(({ name }) => name))),
     members:
@@ -140,7 +141,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     places: observePlaces(ctx.caches.nodes, members.find(({ deleting }) => !deleting)?.spec.template.spec),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...omitUndefined({ budgetTaken, auth, retained, hasLocalVolume, history }),
+    ...omitUndefined({ budgetTaken, auth, retained, previousVolumes, hasLocalVolume, history }),
     ...takeover,
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),

@@ -28,6 +28,7 @@ const CLUSTER_WIDE_REASONS = new Set<string>([
   'ForeignMembers',
   'HistoryGrowing',
   'StatefulSetScaledUp',
+  'VolumesExist',
 ] satisfies Reason[]);
 
 /** What earlier reconciles of the cluster have written. */

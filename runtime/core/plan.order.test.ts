@@ -195,6 +195,13 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
 
+  'waitForPreviousVolumes, searchBackups': {
+    both: () =>
+      withQuorum(
+        { ...observed('want 1', 'slot 0'), previousVolumes: known(['data-demo-0']) },
+        { spec: { ifVolumesExist: 'Wait', backup: { destination: { pvc: { claimName: 'backups' } } } } },
+      ),
+  },
   'searchBackups, formFromSnapshot': {
     both: () =>
       withQuorum(observed('want 1', 'slot 0'), {

@@ -9,6 +9,7 @@
 
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
+import { waitForPreviousVolumes } from './bootstrap/previous-volumes.ts';
 import { formCluster } from './bootstrap/rules.ts';
 import { checkPassword, configureAuth, secureNewCluster } from './certificates/passwords.ts';
 import {
@@ -137,6 +138,8 @@ export const PHASES: readonly Phase[] = [
     checkPassword,
   }),
   phase('bootstrap', isUnbootstrapped, {
+    // searchBackups would repeat its search for as long as the user has not decided.
+    waitForPreviousVolumes,
     // The rules below would start a cluster that is empty or older than its backups.
     searchBackups,
     // formCluster would bootstrap an empty cluster even though the spec references a snapshot.

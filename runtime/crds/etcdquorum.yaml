@@ -50,6 +50,7 @@ spec:
                 version: {type: string, maxLength: 32, pattern: '^\d+\.\d+\.\d+$', description: Desired etcd version.}
                 medium: {type: string, enum: ["", Memory], description: 'Empty for volumes, Memory for tmpfs.'}
                 replaceVolumes: {type: boolean, description: Whether members are replaced if their volume has another class or is larger than requested.}
+                ifVolumesExist: {type: string, enum: [Wait, Ignore], description: Copied from spec.storage.ifExists of the EtcdCluster.}
                 rebalance: {type: boolean, description: Whether members are moved off a node or zone whose loss would cost the quorum.}
                 suspend: {type: boolean, description: Whether the controller only reports the status and changes nothing.}
                 progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded.}
@@ -558,6 +559,11 @@ spec:
                   properties:
                     members: {type: array, maxItems: 32, items: {type: string}, description: Names of the EtcdMembers that have a volume.}
                     deletedAt: {type: string, format: date-time, description: When the EtcdCluster was deleted.}
+                previousVolumes:
+                  type: array
+                  maxItems: 9
+                  items: {type: string}
+                  description: PersistentVolumeClaims of a previous etcd with this name, whose data the cluster does not have.
                 backupSearch:
                   type: object
                   description: The result of the last search for this cluster's backups before bootstrap.
@@ -906,6 +912,13 @@ spec:
                       node: {type: string, description: The unavailable node that the condition is about.}
                       clusterID: {type: string, description: Set with TakeoverConsent. The ID that confirms the takeover.}
                       unknownMemberID: {type: string, description: 'ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.'}
+                      unselectedBy:
+                        type: object
+                        description: Set with OldMemberDown if the Service in spec.takeover selects none of the old members.
+                        required: [service, statefulSet]
+                        properties:
+                          service: {type: string, description: The Service.}
+                          statefulSet: {type: string, description: The StatefulSet whose selector it needs.}
                       repairCause: {type: string, description: 'Set with RepairDelayed and RepairExhausted. The reason of the problem that the repairs did not fix.'}
                       noMajority: {type: boolean, description: 'True if the data of the members differs and no majority agrees, so the operator cannot repair it.'}
                       quorumMayReturn: {type: boolean, description: 'True while a majority still has its data and may only be restarting. No recovery is offered during that time.'}

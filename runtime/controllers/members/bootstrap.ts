@@ -2,6 +2,8 @@
  * Executes the steps that bootstrap a new cluster. The attempt is recorded before any Pod exists, and the cluster ID at
  * the end.
  */
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { previousVolumeNames } from '../../core/bootstrap/previous-volumes.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { resources } from '../../ports/kube.ts';
 import { DELETION_REQUESTED, DONE, deleteAll, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
@@ -14,6 +16,8 @@ export const recordAttempt = async (stepCtx: StepContext, step: StepOf<'RecordAt
   await patchQuorumStatus(stepCtx, {
     phase: 'Bootstrapping',
     bootstrap: { attempt: step.attempt, token: `${uid}-${step.attempt}`, members, startedAt },
+    // From now on the volumes are only looked for if this is set.
+    ...omitUndefined({ previousVolumes: previousVolumeNames(decision.clusterState, step) }),
   });
   return DONE;
 };

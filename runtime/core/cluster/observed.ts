@@ -531,6 +531,8 @@ export type Observed = {
   readonly snapshots?: readonly KnownSnapshot[] | undefined;
   /** The prefixes under which this cluster's schedules store snapshots. Only gathered when there is no quorum. */
   readonly backups?: readonly StoreLocation[] | undefined;
+  /** The volumes of a previous etcd with this name. Absent if there are none, or if they do not matter. */
+  readonly previousVolumes?: Fact<readonly string[]> | undefined;
   /** Only read before the bootstrap of a cluster that has to search its backups. */
   readonly searchPod?: Fact<ObservedSearchPod | undefined> | undefined;
   /** Absent if the cluster has no continuous backup. */

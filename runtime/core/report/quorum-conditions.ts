@@ -4,6 +4,7 @@ import type { ProjectedConditionType } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
+import { previousVolumesWarning } from '../bootstrap/previous-volumes.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
@@ -145,6 +146,8 @@ const progressing = (state: State): ConditionValue => {
 const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefined => {
   const other = s.clusterID !== undefined && serving > 0 ? foreignServiceWarning(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
+  const previous = previousVolumesWarning(s);
+  if (previous !== undefined) return { reason: 'VolumesExist', message: previous };
   const scaledUp = scaledUpWarning(s);
   if (scaledUp !== undefined) return { reason: 'StatefulSetScaledUp', message: scaledUp };
   if (s.observed.budgetTaken === true && voters > 1) {

@@ -9,6 +9,7 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { previousVolumeNames } from '../bootstrap/previous-volumes.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
@@ -77,6 +78,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       bootstrap: before.bootstrap,
       restored: before.restored,
       backupSearch: before.backupSearch,
+      previousVolumes: previousVolumeNames(s, step),
       writesBlockedAt: before.writesBlockedAt,
       takingOver: currentRecord(s),
       returning: before.returning,
@@ -115,6 +117,7 @@ const essentialFields = (status: EtcdQuorumStatus) => ({
   generation: status.observedGeneration,
   caChange: status.caChange === undefined ? undefined : [status.caChange.phase, status.caChange.certificates],
   loss: status.loss,
+  previousVolumes: status.previousVolumes,
   externalAccess: status.externalAccess,
   survivors: status.survivors,
   snapshots: status.snapshots,

@@ -7,6 +7,7 @@
 import { RETRY_MS, wait } from '../cluster/rule.ts';
 import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { selectorProblem } from './selector.ts';
 import { hasOldMembers, mayOldMembersRun, oldMemberStatuses } from './state/old-members.ts';
 import { oldStatefulSet, statefulSetMembers } from './state/old-pods.ts';
 
@@ -48,6 +49,8 @@ export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
     ({ id, serving }) => serving && old.some((one) => one.id === id && one.answer === undefined),
   );
   if (withLeader + cutOff.length >= majority(all.length)) return undefined;
+  const unselected = selectorProblem(s);
+  if (unselected !== undefined) return wait('QuorumLost', unselected.message, RETRY_MS, unselected.details);
   const emptied = statefulSetMembers(s).flatMap(({ name, hasWrongData }) => (hasWrongData ? [name] : []));
   if (emptied.length >= majority(all.length)) {
     return wait(

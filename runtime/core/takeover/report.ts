@@ -1,6 +1,8 @@
 /** Reports the state of the old members that run in the StatefulSet of a takeover. */
+import type { ConditionDetails } from '../../../api/conditions.ts';
 import { knownOr } from '../cluster/fact.ts';
 import type { ClusterState } from '../cluster/state.ts';
+import { selectorProblem } from './selector.ts';
 import { isAdopted } from './state/old-members.ts';
 import { isOutOfMemory, oldStatefulSet, type StatefulSetMember, statefulSetMembers } from './state/old-pods.ts';
 
@@ -20,7 +22,9 @@ const describeProblem = (s: ClusterState, member: StatefulSetMember): string | u
 /** Undefined if all of them are healthy, apart from one that is being removed. */
 export const oldMemberProblem = (
   s: ClusterState,
-): { readonly reason: 'OldMemberDown'; readonly message: string } | undefined => {
+): { readonly reason: 'OldMemberDown'; readonly message: string; readonly details?: ConditionDetails } | undefined => {
+  const unselected = selectorProblem(s);
+  if (unselected !== undefined) return { reason: 'OldMemberDown', ...unselected };
   const problems = statefulSetMembers(s).flatMap((member) => {
     const problem = member.id === s.quorum?.status.operation?.target ? undefined : describeProblem(s, member);
     return problem === undefined ? [] : [`${member.name}: ${problem}`];

@@ -61,6 +61,28 @@ describe('members that are adopted in place', () => {
     }
   });
 
+  test('are not to be restarted while their Service does not select them', async (harness) => {
+    const { endpoints } = harness.get(resources.endpointslices, 'mydb-x') ?? assert.fail();
+    const select = (selected: typeof endpoints) =>
+      harness.change(resources.endpointslices, 'mydb-x', (slice) => Object.assign(slice, { endpoints: selected }));
+    const assertReported = async (reason: string) => {
+      await harness.advance(600_000);
+      assert.equal(condition(harness, 'Ready')?.reason, reason);
+      assert.match(condition(harness, 'Ready')?.message ?? '', /Service mydb-headless .* Restart none/);
+      const details = harness.quorum?.status?.conditionDetails?.find(({ type }) => type === 'Ready');
+      assert.deepEqual(details?.unselectedBy, { service: 'mydb-headless', statefulSet: 'mydb' });
+      assert.equal(harness.volumes.length, 0);
+    };
+    select([]);
+    await assertReported('OldMemberDown');
+    select(endpoints);
+    await harness.advance(60_000);
+    await assertStillAdopted(harness);
+    select([]);
+    for (const pod of OLD_PODS.slice(1)) breakOldPod(harness, pod);
+    await assertReported('QuorumLost');
+  });
+
   test('stay if an edit is reverted before one of them has left', async (harness) => {
     harness.edit({ replicas: 5 });
     await harness.until(({ volumes }) => volumes.length >= 2, 'new members are joining');

@@ -1,0 +1,30 @@
+/** Finds the volumes that a previous etcd with the cluster's name has left. No informer has them. */
+import { LABELS } from '../../../api/names.ts';
+import { isPreviousVolume, looksForPreviousVolumes } from '../../core/bootstrap/previous-volumes.ts';
+import { known, unknownFromError } from '../../core/cluster/fact.ts';
+import type { Observed, ObservedQuorum } from '../../core/cluster/observed.ts';
+import { resources } from '../../ports/kube.ts';
+import type { ClusterName, ControllerContext } from '../context.ts';
+
+/** The limit of `status.previousVolumes`. */
+const MAX_VOLUMES = 9;
+
+export const observePreviousVolumes = async (
+  { kube }: ControllerContext,
+  { namespace, name }: ClusterName,
+  quorum: ObservedQuorum | undefined,
+  signal: AbortSignal,
+): Promise<Observed['previousVolumes']> => {
+  if (quorum === undefined || !looksForPreviousVolumes(quorum)) return undefined;
+  try {
+    const labelSelector = `!${LABELS.cluster},!${LABELS.retained}`;
+    const { items } = await kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
+    // They count while Pods use them too, because Helm creates the new objects before it deletes the old ones.
+    const names = items
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined && isPreviousVolume(name, metadata))
+      .map(({ metadata }) => metadata.name);
+    return names.length === 0 ? undefined : known(names.toSorted().slice(0, MAX_VOLUMES));
+  } catch (error) {
+    return unknownFromError(error);
+  }
+};

@@ -1,0 +1,63 @@
+/** Applies the next chart in the wrong order, and runs the commands that `kubectl etcd explain` prints. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { TAKEOVER_WAIT } from '../e2e/takeover.ts';
+import { etcdMigrate, startPlain } from './migrate/running.ts';
+import { HEADLESS } from './migrate/sources.ts';
+import { openTerminal, type Terminal } from './plugin/terminal.ts';
+
+const until = (ns: TestNamespace, name: string, type: string, wanted: Parameters<typeof condition>[2]) =>
+  condition(() => getCluster(ns, name), type, wanted, TAKEOVER_WAIT);
+
+const followAdvice = async (terminal: Terminal, cluster: string, start: string, flags = ''): Promise<void> => {
+  const { output } = await terminal.run(`kubectl etcd explain ${cluster}`);
+  console.log(output);
+  const command = output.split('\n').find((line) => line.trim().startsWith(start)) ?? assert.fail(output);
+  await terminal.type(`${command.trim()}${flags}`, /./);
+};
+
+for (const [storage, type, command, flags] of [
+  [{ ifExists: 'Wait' }, 'Stalled', 'kubectl patch', ''],
+  [{}, 'Degraded', 'kubectl etcd restore', ' --yes'],
+] as const) {
+  test(
+    `a cluster that is ${type} beside the volumes of a previous etcd gets their data`,
+    inNamespace('previous', async (ns, t) => {
+      const terminal = await openTerminal(ns, t);
+      await startPlain(ns, terminal);
+      await eventually('etcd accepts a write', () =>
+        ns.kubectl(['exec', 'mydb-0', '--', 'etcdctl', 'put', 'key', 'kept']),
+      );
+      await ns.kubectl(['label', 'pvc', '--all', 'app.kubernetes.io/name=etcd']);
+      await ns.kubectl(['delete', 'statefulset,service,pdb', '--all', '--cascade=foreground'], { timeoutMs: 300_000 });
+
+      await ns.apply(etcdCluster('mydb', { replicas: 1, version: OLDER_VERSION, storage }));
+      const { message } = await until(ns, 'mydb', type, { status: 'True', reason: 'VolumesExist' });
+      assert.match(message ?? '', /data-mydb-0, data-mydb-1, data-mydb-2/);
+      assert.equal((await podsOf(ns, 'mydb')).length, type === 'Stalled' ? 0 : 1);
+      await followAdvice(terminal, 'mydb', command, flags);
+      await ready(ns, 'mydb', TAKEOVER_WAIT);
+      await until(ns, 'mydb', 'Degraded', { status: 'False' });
+      await terminal.type('kubectl etcd ctl mydb -- get key', /kept/);
+    }),
+  );
+}
+
+test(
+  'adopted members get their DNS names back after a chart has changed their Service',
+  inNamespace('unselected', async (ns, t) => {
+    const terminal = await openTerminal(ns, t);
+    await startPlain(ns, terminal);
+    assert.equal((await etcdMigrate(terminal, ['mydb', '--skip-backup'])).code, 0);
+    await ns.kubectl(['set', 'selector', 'service', HEADLESS, 'app=next']);
+    await until(ns, 'mydb-new', 'Degraded', { status: 'True', reason: 'OldMemberDown' });
+    await followAdvice(terminal, 'mydb-new', 'kubectl set selector');
+    await until(ns, 'mydb-new', 'Degraded', { status: 'False' });
+    await ns.kubectl(['delete', 'pod', 'mydb-1'], { timeoutMs: 120_000 });
+    await ns.kubectl(['rollout', 'status', 'statefulset/mydb', '--timeout=300s'], { timeoutMs: 310_000 });
+    await ready(ns, 'mydb-new', TAKEOVER_WAIT);
+  }),
+);
