@@ -205,6 +205,14 @@ async function waitUntilReady(cluster: Cluster, wanted: Installed, timeoutMs: nu
       `jsonpath={.status.currentIdentifier}=${wanted.functionPackage}`,
     );
     await wait(`function.pkg.crossplane.io/${functionName}`, 'condition=Healthy');
+    // Crossplane keeps calling the previous function for as long as its Pods run.
+    const revision = await cluster.kubectl([
+      'get',
+      `function.pkg.crossplane.io/${functionName}`,
+      '--output=jsonpath={.status.currentRevision}',
+    ]);
+    const previous = `pkg.crossplane.io/function=${functionName},pkg.crossplane.io/revision!=${revision}`;
+    await wait('pods', 'delete', '--all-namespaces', `--selector=${previous}`);
   };
   const theRuntime = (): Promise<string> =>
     cluster.kubectl(['-n', systemNamespace, 'rollout', 'status', `deployment/${runtimeName}`, timeout], {
