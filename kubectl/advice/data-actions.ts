@@ -207,7 +207,7 @@ export const decideAboutVolumes: ActionBuilder = (subject, kubectl) => {
     },
     {
       purpose:
-        "restore from the member that stopped last, with the path data/member/snap/db if Bitnami's chart created it",
+        "restore from the member that stopped last, with the path data/member/snap/db if Bitnami's chart created it. If access is denied, make the files readable as the docs show",
       command: kubectl(
         isBootstrapped === true
           ? `etcd restore ${cluster} pvc://${claimName}/${DATABASE_PATH} --skip-hash-check`

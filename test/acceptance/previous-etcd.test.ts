@@ -1,6 +1,7 @@
 /** Applies the next chart in the wrong order, and runs the commands that `kubectl etcd explain` prints. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createDocsRunner } from '../e2e/docs-runner.ts';
 import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
@@ -38,6 +39,9 @@ for (const [storage, type, command, flags] of [
       const { message } = await until(ns, 'mydb', type, { status: 'True', reason: 'VolumesExist' });
       assert.match(message ?? '', /data-mydb-0, data-mydb-1, data-mydb-2/);
       assert.equal((await podsOf(ns, 'mydb')).length, type === 'Stalled' ? 0 : 1);
+      await using reader = await createDocsRunner(ns);
+      const names = { OWNER: '1001', VOLUME: 'data-mydb-0' };
+      await reader.follow('guides/disaster-recovery.md', 'Volumes of a previous etcd', { names });
       await followAdvice(terminal, 'mydb', command, flags);
       await ready(ns, 'mydb', TAKEOVER_WAIT);
       await until(ns, 'mydb', 'Degraded', { status: 'False' });
