@@ -76,7 +76,7 @@ export const REASONS = {
   AdoptedInPlace:
     'The members of a StatefulSet were adopted in place and serve the clients. The EtcdMembers stay empty until a repair or a spec change replaces those members.',
   OldMemberDown:
-    'A member that was adopted in place is not serving. Check its Pod. If it does not recover, all adopted members are replaced.',
+    'A member that was adopted in place is not serving, or its Service no longer selects it. If its Pod fails and does not recover, all adopted members are replaced.',
   StatefulSetScaledUp:
     'The StatefulSet in spec.takeover runs Pods again for members that the operator has removed. Stop Helm, Argo CD or Flux from managing it, and scale it down as the message says.',
   TakeoverBlocked:
