@@ -9,7 +9,7 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import type { Plan } from './core/migration.ts';
-import { type Id, KINDS, type Kind, type Live, type Objects } from './core/objects.ts';
+import { type Id, KINDS, type Kind, type Live, newestRevision, type Objects } from './core/objects.ts';
 
 export type Api = { readonly kube: Kube; readonly call: CallOptions };
 export type Scope = Api & { readonly namespace: string };
@@ -58,18 +58,17 @@ export const refresh = async (
   return ids.reduce((result, id, at) => withObject(result, id, found[at]), objects);
 };
 
-/** The newest revision of each release, which is the one that Helm uninstalls. */
+/** The newest revision of each release. */
 export const readReleases = async (
   { kube, call, namespace }: Scope,
   { helmReleases }: Plan,
 ): Promise<Live<'secret'>[]> => {
-  const revision = ({ metadata }: Live<'secret'>): number => Number(metadata.labels?.version);
   const lists = await Promise.all(
     helmReleases.map((name) =>
       kube.list(KINDS.secret, { ...call, namespace, labelSelector: `owner=helm,name=${name}` }),
     ),
   );
-  return lists.flatMap(({ items }) => items.toSorted((a, b) => revision(a) - revision(b)).slice(-1));
+  return lists.flatMap(({ items }) => newestRevision(items) ?? []);
 };
 
 export const dnsNames = (certificate: string | undefined): string[] => {

@@ -17,6 +17,7 @@ import {
   type Kind,
   type Live,
   type Objects,
+  releaseRevisions,
 } from './objects.ts';
 
 export const HELM_KEEP = { 'helm.sh/resource-policy': 'keep' };
@@ -146,9 +147,7 @@ export const planKeeping = (
     ),
   ];
   for (const release of helmReleases) {
-    const isStored = all(objects, 'secret').some(
-      ({ metadata: { labels } }) => labels?.owner === 'helm' && labels.name === release,
-    );
+    const isStored = releaseRevisions(objects, release).length > 0;
     warn(
       isStored
         ? `After the migration, uninstall Helm release ${release} or disable etcd in its values. Any other upgrade or rollback restores the old objects.`

@@ -62,6 +62,13 @@ export const all = <K extends Kind>(objects: Objects, kind: K): readonly Live<K>
 export const find = <K extends Kind>(objects: Objects, kind: K, name: string | undefined): Live<K> | undefined =>
   all(objects, kind).find(({ metadata }) => metadata.name === name);
 
+export const releaseRevisions = (objects: Objects, release: string | undefined): Live<'secret'>[] =>
+  all(objects, 'secret').filter(({ metadata: { labels } }) => labels?.owner === 'helm' && labels.name === release);
+
+/** The Secret with the newest revision of a Helm release, which is the one that Helm upgrades and uninstalls. */
+export const newestRevision = (revisions: readonly Live<'secret'>[]): Live<'secret'> | undefined =>
+  revisions.toSorted((a, b) => Number(a.metadata.labels?.version) - Number(b.metadata.labels?.version)).at(-1);
+
 export const idOf = (kind: Kind, { metadata }: Stored<KubeObject>): Id => ({ kind, name: metadata.name });
 
 export const distinct = (ids: readonly Id[]): Id[] => [

@@ -20,6 +20,8 @@ import {
   type Kind,
   type Live,
   type Manifest,
+  newestRevision,
+  releaseRevisions,
   title,
 } from './objects.ts';
 import { planSecurity } from './security.ts';
@@ -53,10 +55,7 @@ const checkScripts = (p: Planning, { source, name }: Found, { pod, container, fl
 /** Without a stored release, as under Argo CD, only the chart's version tells whether it may have the Job. */
 const mayHavePreUpgradeJob = ({ objects, preUpgradeJobs }: Planning, { metadata }: Live<'statefulSet'>): boolean => {
   const release = metadata.annotations?.['meta.helm.sh/release-name'];
-  const [newest] = all(objects, 'secret')
-    .filter(({ metadata: { labels } }) => labels?.owner === 'helm' && labels.name === release)
-    .toSorted((a, b) => Number(b.metadata.labels?.version) - Number(a.metadata.labels?.version));
-  const jobs = preUpgradeJobs(newest?.data?.release ?? '');
+  const jobs = preUpgradeJobs(newestRevision(releaseRevisions(objects, release))?.data?.release ?? '');
   const major = /-(\d+)\.\d+\.\d+/.exec(metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
   return jobs?.some((job) => job.startsWith(`${metadata.name}-`)) ?? (major === undefined || Number(major) >= 11);
 };
