@@ -7,7 +7,7 @@ import { API_VERSION, GROUP, LABELS, PORTS, ROLE_VOTER } from '../../api/names.t
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { VERSION } from './etcd-cluster.ts';
-import { allKinds, restrictedContainer, restrictedPod, type TestNamespace } from './namespace.ts';
+import { allKinds, restrictedContainer, restrictedPod, retryDuringStartup, type TestNamespace } from './namespace.ts';
 
 const FINALIZER = `${GROUP}/member-cleanup`;
 const TOKENS = ['bq7zk', 'n4dwp', 'x7k2p'];
@@ -82,7 +82,9 @@ export const createForeignMembers = async (
     };
     // The other operator would have created it before ours was installed. Our admission policy now lets only Crossplane
     // create one.
-    await ns.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) });
+    await retryDuringStartup(() =>
+      ns.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) }),
+    );
     const member = await ns.get(allKinds.etcdmembers, name);
     const ownerReferences = ownedBy({ kind: 'EtcdMember', name, uid: member?.metadata.uid ?? '' });
     await ns.apply(

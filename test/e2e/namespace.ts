@@ -97,12 +97,12 @@ export const useNamespace = ({ cluster, kube }: Connection, namespace: string): 
 
 /**
  * For a few seconds after it starts, the API server rejects all EtcdClusters because it has not discovered the
- * EtcdPolicy kind yet.
+ * EtcdPolicy kind yet. After an installation, the same goes for objects that an EtcdCluster owns.
  */
 const API_SERVER_STARTUP_MS = 60_000;
 
 /** Retries while the API server is starting, since an earlier test may have restarted it. */
-const retryDuringStartup = async (apply: () => Promise<unknown>): Promise<void> => {
+export const retryDuringStartup = async (apply: () => Promise<unknown>): Promise<void> => {
   const deadline = performance.now() + API_SERVER_STARTUP_MS;
   for (;;) {
     try {
@@ -110,7 +110,8 @@ const retryDuringStartup = async (apply: () => Promise<unknown>): Promise<void> 
       return;
     } catch (error) {
       const isStarting =
-        error instanceof Error && /failed to find resource referenced by paramKind/.test(error.message);
+        error instanceof Error &&
+        /failed to find resource referenced by paramKind|cannot find RESTMapping/.test(error.message);
       if (!isStarting || performance.now() > deadline) throw error;
       await pause(500);
     }
