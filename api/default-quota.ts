@@ -5,23 +5,31 @@ const MIB = 1 << 20;
 /** The quota that etcd uses if none or 0 is set. */
 export const ETCD_DEFAULT_QUOTA = 2048 * MIB;
 
+/** The largest quota that etcd recommends. */
+export const MAX_GROWN_QUOTA = 8192 * MIB;
+
 const WAL_SEGMENT = 64_000_000;
+/** File systems reserve about 5%. */
+const USABLE = 0.95;
 
 /**
- * The largest quota at which etcd raises its NOSPACE alarm before a volume of this size is full, at most etcd's own default. The
+ * The largest quota at which etcd raises its NOSPACE alarm before a volume of this size is full, at most `max`. The
  * volume also holds a second copy of the database (during a defragmentation, or as a snapshot from the leader) and the write-ahead
  * log. The log keeps five segments and preallocates a sixth. Between two raft snapshots it is never truncated, so it grows as fast
  * as a database that is being filled.
  */
-export const quotaForVolume = (volumeBytes: number): number => {
-  // File systems reserve about 5%.
-  const usable = volumeBytes * 0.95;
+export const quotaForVolume = (volumeBytes: number, max: number = ETCD_DEFAULT_QUOTA): number => {
+  const usable = volumeBytes * USABLE;
   const fitting = Math.min((usable - 6 * WAL_SEGMENT) / 2, (usable - 2 * WAL_SEGMENT) / 3);
   // Below 400 MB the WAL alone can fill the volume, whatever the quota. Such clusters are short-lived but must still
   // accept writes.
   const quota = Math.max(fitting, volumeBytes / 10, MIB);
-  return Math.min(Math.floor(quota / MIB) * MIB, ETCD_DEFAULT_QUOTA);
+  return Math.min(Math.floor(quota / MIB) * MIB, max);
 };
+
+/** The inverse of {@link quotaForVolume}. */
+export const volumeForQuota = (quota: number): number =>
+  Math.max(2 * quota + 6 * WAL_SEGMENT, 3 * quota + 2 * WAL_SEGMENT) / USABLE;
 
 /**
  * The largest database that fits on a volume alongside the WAL and a defragmentation's temporary copy. It is never

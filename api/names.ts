@@ -71,6 +71,8 @@ export const LABELS = {
 export const ROLE_VOTER = 'voter';
 /** Role of a voter that is closed to clients until it is verified again. The PodDisruptionBudget still protects it. */
 export const ROLE_UNVERIFIED = 'unverified';
+/** Role of a verified voter that gets no new clients, because it is slow or about to block. */
+export const ROLE_DIVERTED = 'diverted';
 /** Role of an old member's Pod that is about to be removed, so that it receives no new clients. */
 export const ROLE_LEAVING = 'leaving';
 /** A role that no Pod has. The external Service selects it to keep its address without routing to any member. */
@@ -108,6 +110,8 @@ export const ANNOTATIONS = {
   template: `${GROUP}/template-hash`,
   /** On a Pod: SHA-256 of the template fields that require a new Pod when they change. The rest is updated in place. */
   restart: `${GROUP}/restart-hash`,
+  /** On a Pod: the same without etcd's CPU and memory, which Kubernetes can resize. */
+  fixed: `${GROUP}/fixed-hash`,
   /**
    * On a Pod, a volume and the PodDisruptionBudget: the labels and annotations that the controller last applied from
    * the spec.
@@ -135,7 +139,7 @@ export const ANNOTATIONS = {
    */
   madeEarly: `${GROUP}/made-early`,
   /**
-   * On a volume: when the controller last increased its storage request (RFC 3339), which Kubernetes does not record.
+   * On a volume or Pod: when the controller last asked to resize it (RFC 3339), which Kubernetes does not record.
    */
   resizeRequestedAt: `${GROUP}/resize-requested-at`,
   /** On a volume: the etcd member ID in hex. */
@@ -345,7 +349,7 @@ export const memberSelector = (cluster: string): Record<string, string> => ({
   [LABELS.cluster]: cluster,
 });
 
-/** Selects the members that may serve clients. The PodDisruptionBudget also selects {@link ROLE_UNVERIFIED}. */
+/** Selects the members that may serve clients. The PodDisruptionBudget also selects the other voters. */
 export const voterSelector = (cluster: string): Record<string, string> => ({
   ...memberSelector(cluster),
   [LABELS.role]: ROLE_VOTER,

@@ -235,8 +235,12 @@ export const REASONS = {
     "The member's data differs from the others' at the same revision, according to etcd's startup check or the operator's periodic comparison. The operator replaces the member if a majority agrees. Otherwise, restore a snapshot.",
   NotAnswering:
     'etcd is running but not responding. If the process is hung, the kubelet restarts it within two minutes. If the disk is too slow, it is not restarted, because that would not help.',
+  MemberSlow:
+    "The member's disk or network is slow, as the figures in the message show. If the others are much faster, the operator keeps leadership and new clients away from it until it recovers. Fix the disk or node, or replace the member.",
+  MemoryLow:
+    "The database is larger than the member's memory request or limit. Raise it to about twice the size of the database, which usually needs no restart.",
   SpaceLow:
-    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size.',
+    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size. With storage.growUpTo, the operator raises both up to that size.',
   HistoryGrowing:
     'Old revisions are filling the database, because neither etcd nor a client compacts them. Set options.autoCompactionRetention, for example to 1h, or shorten it.',
   SpaceFragmented:

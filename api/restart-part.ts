@@ -1,5 +1,6 @@
 import { configuredOptions } from './etcd-options.ts';
 import type { EtcdMemberOptions, EtcdMemberSpec } from './generated/etcdmember.gen.ts';
+import { CONTAINER } from './names.ts';
 import { canonicalQuantity } from './util/quantity.ts';
 
 const canonicalQuantities = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
@@ -45,4 +46,26 @@ export const restartRelevantSpec = ({ template, options, version }: EtcdMemberSp
       ),
     },
   };
+};
+
+export const RESIZABLE = ['cpu', 'memory'] as const;
+
+const withoutResizable = (map: Readonly<Record<string, string>> = {}): Record<string, string> =>
+  Object.fromEntries(Object.entries(map).filter(([name]) => !RESIZABLE.some((one) => one === name)));
+
+/** The spec without what Kubernetes can resize. A variable that is derived from the resources needs a restart too. */
+export const withoutResources = (spec: EtcdMemberSpec): EtcdMemberSpec => {
+  const { template } = spec;
+  const readsResources = template.spec.containers.some(({ env }) =>
+    env?.some((one) => one.valueFrom?.resourceFieldRef),
+  );
+  const containers = template.spec.containers.map((container) => {
+    if (container.name !== CONTAINER || readsResources) return container;
+    const { requests, limits, ...rest } = container.resources ?? {};
+    return {
+      ...container,
+      resources: { ...rest, requests: withoutResizable(requests), limits: withoutResizable(limits) },
+    };
+  });
+  return { ...spec, template: { ...template, spec: { ...template.spec, containers } } };
 };

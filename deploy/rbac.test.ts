@@ -47,6 +47,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   storageclasses: ['list'],
   pods: [...WATCHED, 'create', 'patch', 'delete'],
   persistentvolumeclaims: [...WATCHED, 'create', 'patch', 'delete'],
+  'pods/resize': ['patch'],
   poddisruptionbudgets: [...WATCHED, 'create', 'patch', 'delete'],
   // Delete is for changing owners under OwnerReferencesPermissionEnforcement.
   secrets: ['list', 'watch', 'create', 'patch', 'delete'],

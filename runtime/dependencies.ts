@@ -18,6 +18,7 @@ import { tracingFromEnv } from './adapters/otel/tracing-from-env.ts';
 import { peers } from './adapters/peers.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { readTlsSecret } from './adapters/tls-secret.ts';
+import { type ArchiveMemory, isTakingBase } from './controllers/archiver/archives.ts';
 import { createEtcdClientFactory } from './controllers/certificates/client-factory.ts';
 import type { Log } from './controllers/context.ts';
 import { createConcurrencyLimit } from './controllers/defragmentation/concurrency-limit.ts';
@@ -81,6 +82,7 @@ export const createDependencies = async (
   const secrets = createNamedSecrets({ kube, onIncident });
   const userSecrets = createNamedSecrets({ kube, onIncident });
   const userCertificates = createUserCertificates({ kube, clock, onIncident });
+  const archives = new Map<string, ArchiveMemory>();
   const hashCheck = createHashCheck(clock.elapsed, {
     checkMs: options.hashCheckInterval * 1_000,
     scanMs: options.hashScanInterval * 1_000,
@@ -124,7 +126,8 @@ export const createDependencies = async (
     tracing,
     askProgress: fetchProgress,
     askArchiver: fetchArchiverReport,
-    archives: new Map(),
+    archives,
+    isTakingBase: (cluster) => isTakingBase({ caches, archives }, cluster),
     timesOf: computeScheduleTimes,
     acquireDefragPermit: createConcurrencyLimit(Math.max(1, Math.floor(options.workers / 4))),
     limitRollouts:

@@ -121,6 +121,13 @@ spec:
                 previous value or a larger one. While an expansion is incomplete, it can be lowered to
                 status.smallestVolumeSize. To move the members to smaller volumes, set spec.storage.replaceVolumes
             - rule: >-
+                !has(self.spec.storage.growUpTo) || (self.spec.storage.medium == '' && (!has(self.spec.storage.size) ||
+                quantity(string(self.spec.storage.growUpTo)).compareTo(quantity(string(self.spec.storage.size))) >= 0))
+              fieldPath: .spec.storage.growUpTo
+              message: >-
+                spec.storage.growUpTo must be at least spec.storage.size, and needs volumes instead of medium Memory;
+                raise or remove it
+            - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 self.spec.storage.medium == oldSelf.spec.storage.medium
               fieldPath: .spec.storage.medium
@@ -681,6 +688,18 @@ spec:
                           message: >-
                             spec.storage.size must be > 0 and a quantity; set the capacity of one member, such as 8Gi
                             or 8G, not 8GB
+                    growUpTo:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 32
+                      pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                      description: >-
+                        Lets the operator expand the volumes up to this size as the data grows, and raise etcd's quota
+                        with them, to at most 8 GiB, which takes 26Gi. size and options.quotaBackendBytes are then only
+                        the starting values, and status.growth has the current ones. The StorageClass must allow
+                        expansion.
+                      x-kubernetes-validations:
+                        - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
+                          message: spec.storage.growUpTo must be a quantity of at least 1Gi, such as 26Gi
                     medium:
                       type: string
                       default: ""
@@ -2770,6 +2789,13 @@ spec:
                   description: >-
                     Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The
                     member gets a new volume, and the move needs room for one more member. Defaults to false.
+                slowMembers:
+                  type: string
+                  enum: [Avoid, Report, Ignore]
+                  description: >-
+                    What to do about a member whose disk or network is much slower than the others'. Avoid (the default)
+                    reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until
+                    it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
                 suspend:
                   type: boolean
                   description: >-
@@ -2911,6 +2937,12 @@ spec:
                 certificatesExpireAt:
                   type: string
                   description: Earliest expiry time of the certificates in use.
+                growth:
+                  type: object
+                  description: What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+                  properties:
+                    size: {type: string, maxLength: 64, description: Size of each volume.}
+                    quotaBackendBytes: {type: integer, format: int64, minimum: 1, description: Quota of each member in bytes.}
                 smallestVolumeSize:
                   type: string
                   description: >-

@@ -128,6 +128,10 @@ export type EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator =
  */
 export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
+/**
+ * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
+ */
+export type EtcdClusterSlowMembers = 'Avoid' | 'Report' | 'Ignore';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
 
 /**
@@ -730,6 +734,10 @@ export interface EtcdClusterStorage {
    * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased, except with replaceVolumes or to revert an incomplete expansion (see status.smallestVolumeSize). Defaults to 1Gi.
    */
   size?: number | string;
+  /**
+   * Lets the operator expand the volumes up to this size as the data grows, and raise etcd's quota with them, to at most 8 GiB, which takes 26Gi. size and options.quotaBackendBytes are then only the starting values, and status.growth has the current ones. The StorageClass must allow expansion.
+   */
+  growUpTo?: number | string;
   /**
    * Empty for a PersistentVolumeClaim per member, or Memory for a tmpfs, which is fast but uses the node's memory. A tmpfs is lost with its Pod, so losing a majority of the Pods at once loses all data.
    */
@@ -1694,6 +1702,10 @@ export interface EtcdClusterSpec {
    */
   rebalance?: boolean;
   /**
+   * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
+   */
+  slowMembers?: EtcdClusterSlowMembers;
+  /**
    * Suspends all of the operator's actions on this cluster's members, including repairs, for manual maintenance. The members keep running and the status stays up to date. To stop the members instead, set replicas to 0.
    */
   suspend?: boolean;
@@ -1928,6 +1940,19 @@ export interface EtcdClusterExternal {
    */
   addresses?: string[];
 }
+/**
+ * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+ */
+export interface EtcdClusterGrowth {
+  /**
+   * Size of each volume.
+   */
+  size?: string;
+  /**
+   * Quota of each member in bytes.
+   */
+  quotaBackendBytes?: number;
+}
 export interface EtcdClusterCondition {
   lastTransitionTime: string;
   message?: string;
@@ -2008,6 +2033,10 @@ export interface EtcdClusterStatus {
    * Earliest expiry time of the certificates in use.
    */
   certificatesExpireAt?: string;
+  /**
+   * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+   */
+  growth?: EtcdClusterGrowth;
   /**
    * Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can lower spec.storage.size to this value to revert the expansion.
    */

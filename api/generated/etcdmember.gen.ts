@@ -49,6 +49,10 @@ export type EtcdMemberOptionsMetrics = 'basic' | 'extensive';
 export type EtcdMemberPhase =
   'Pending' | 'Provisioning' | 'Learner' | 'Voter' | 'Restarting' | 'Paused' | 'Leaving' | 'Removed' | 'Failed';
 /**
+ * What is slow: an fsync of the write-ahead log, a commit of the database, or a round trip from the other members. Hung means that no fsync completes.
+ */
+export type EtcdMemberSlownessCause = 'Fsync' | 'Commit' | 'Network' | 'Hung';
+/**
  * True, False or Unknown.
  */
 export type EtcdMemberConditionStatus = 'True' | 'False' | 'Unknown';
@@ -346,6 +350,23 @@ export interface EtcdMemberDataDifference {
   noMajority: boolean;
 }
 /**
+ * Set while the member is slow, with the figures from when that was found.
+ */
+export interface EtcdMemberSlowness {
+  /**
+   * What is slow: an fsync of the write-ahead log, a commit of the database, or a round trip from the other members. Hung means that no fsync completes.
+   */
+  cause: EtcdMemberSlownessCause;
+  /**
+   * Its mean latency.
+   */
+  milliseconds: number;
+  /**
+   * The mean latency that a majority of the members achieves.
+   */
+  quorumMilliseconds: number;
+}
+/**
  * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
  */
 export interface EtcdMemberReadyDetails {
@@ -444,6 +465,10 @@ export interface EtcdMemberStatus {
    * Set if two consecutive comparisons found that this member's data differs from that of others. It is removed when the member is replaced or a later comparison finds no difference.
    */
   dataDifference?: EtcdMemberDataDifference;
+  /**
+   * Set while the member is slow, with the figures from when that was found.
+   */
+  slowness?: EtcdMemberSlowness;
   /**
    * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
    */

@@ -11,6 +11,10 @@ export type EtcdQuorumMedium = '' | 'Memory';
  */
 export type EtcdQuorumIfVolumesExist = 'Wait' | 'Ignore';
 /**
+ * What to do about a slow member. Defaults to Avoid.
+ */
+export type EtcdQuorumSlowMembers = 'Avoid' | 'Report' | 'Ignore';
+/**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdQuorumRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
@@ -882,6 +886,14 @@ export interface EtcdQuorumSpec {
    */
   rebalance?: boolean;
   /**
+   * The size up to which the volumes may grow with the data.
+   */
+  growUpTo?: string;
+  /**
+   * What to do about a slow member. Defaults to Avoid.
+   */
+  slowMembers?: EtcdQuorumSlowMembers;
+  /**
    * Whether the controller only reports the status and changes nothing.
    */
   suspend?: boolean;
@@ -1626,6 +1638,19 @@ export interface EtcdQuorumCaChange {
   certificates: EtcdQuorumCaChangeCertificate[];
 }
 /**
+ * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+ */
+export interface EtcdQuorumGrowth {
+  /**
+   * Size of each volume.
+   */
+  size?: string;
+  /**
+   * Quota of each member in bytes.
+   */
+  quotaBackendBytes?: number;
+}
+/**
  * Whether the members are fit for external clients. Set only with spec.externalNames.
  */
 export interface EtcdQuorumExternalAccess {
@@ -2108,6 +2133,10 @@ export interface EtcdQuorumStatus {
    * Earliest expiry time of the certificates in use.
    */
   certificatesExpireAt?: string;
+  /**
+   * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+   */
+  growth?: EtcdQuorumGrowth;
   /**
    * Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.
    */

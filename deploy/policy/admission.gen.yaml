@@ -96,9 +96,9 @@ spec:
         + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
         0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
@@ -431,9 +431,9 @@ spec:
         + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
         0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
@@ -767,9 +767,9 @@ spec:
         + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size,
+      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size,
+        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
         0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :

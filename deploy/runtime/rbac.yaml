@@ -68,6 +68,10 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get, list, watch, create, patch, delete]
+  # To change a member's CPU and memory without a restart.
+  - apiGroups: [""]
+    resources: [pods/resize]
+    verbs: [patch]
   # To discover the old members behind the Service named in spec.takeover.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

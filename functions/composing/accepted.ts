@@ -6,6 +6,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import { acceptExternalService } from './external-access.ts';
+import { withGrownStorage } from './grown-storage.ts';
 import { preserveStorage } from './preserve-storage.ts';
 import { findCertificate, preserveTls } from './preserve-tls.ts';
 import type { RunFunctionRequest } from './protocol.ts';
@@ -29,7 +30,8 @@ export type AcceptedSpec = {
 };
 
 /** The accepted form of a spec. Names that a ClusterIssuer must not sign are dropped even for a new cluster. */
-export const acceptSpec = (request: RunFunctionRequest, desired: Cluster): AcceptedSpec => {
+export const acceptSpec = (request: RunFunctionRequest, written: Cluster): AcceptedSpec => {
+  const desired = withGrownStorage(request, written);
   const stored = preserveStorage(request, desired);
   const cluster = stored === undefined ? desired : { ...desired, spec: { ...desired.spec, storage: stored.storage } };
   const change = acceptChange(request, cluster);

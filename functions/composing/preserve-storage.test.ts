@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';
@@ -157,5 +158,28 @@ describe('cluster storage', () => {
     assert.deepEqual(storageOf(second), { quorum: 'Memory', member: 'Memory' });
     const late = rendered(memory, { observed: withQuorumStatus(rendered(slow), BOOTSTRAPPED) });
     assert.deepEqual([storageOf(late).quorum, storageOf(late).member], ['', '']);
+  });
+});
+
+describe('storage.growUpTo', () => {
+  const storage = { size: '1Gi', growUpTo: '8Gi' };
+  const growth = { size: '4Gi', quotaBackendBytes: 1e9 };
+  const status = { clusterID: ID, growth };
+  const first = withQuorumStatus(rendered(storage), status);
+  const grown = withQuorumStatus(rendered(storage, { observed: first }), status);
+  const sizeAndQuota = (wanted: EtcdClusterStorage, observed: Observed): unknown[] => {
+    const { spec } = rendered(wanted, { observed })['member-0'] as EtcdMember;
+    return [spec.volumeClaimTemplate?.spec.resources?.requests?.storage, spec.options?.quotaBackendBytes];
+  };
+
+  test('renders the members with what the controller has recorded, up to the ceiling', () => {
+    assert.deepEqual(sizeAndQuota(storage, first), ['4Gi', 1e9]);
+    assert.equal(sizeAndQuota({ ...storage, growUpTo: '2Gi' }, first)[0], '2Gi');
+    assert.equal(sizeAndQuota({ ...storage, size: '6Gi' }, grown)[0], '6Gi');
+  });
+
+  test('lowers nothing when the ceiling is removed or the status is lost', () => {
+    assert.deepEqual(sizeAndQuota({ size: '1Gi' }, grown), ['4Gi', 1e9]);
+    assert.deepEqual(sizeAndQuota(storage, withQuorumStatus(grown, { clusterID: ID })), ['4Gi', 1e9]);
   });
 });

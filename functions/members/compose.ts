@@ -19,6 +19,7 @@ import {
 } from '../composing/cluster-state.ts';
 import { isConditionTrue } from '../composing/conditions.ts';
 import { authUntilClosed } from '../composing/external-access.ts';
+import { growthCeiling } from '../composing/grown-storage.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
 import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
@@ -127,6 +128,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         ...omitUndefined({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
         ...omitUndefined({ suspend: cluster.spec.suspend }),
         ...omitUndefined({ rebalance: cluster.spec.rebalance, replaceVolumes: cluster.spec.storage?.replaceVolumes }),
+        ...omitUndefined({ growUpTo: growthCeiling(cluster), slowMembers: cluster.spec.slowMembers }),
         ...tlsAndAuth(request, cluster),
         ...omitUndefined({ externalNames: cluster.spec.externalService?.names }),
         ...omitUndefined({ additionalMetadata, policy: getPolicyResult(request).accepted ?? observed?.spec.policy }),

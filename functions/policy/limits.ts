@@ -154,7 +154,13 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   storageSize: {
     field: 'spec.storage.size',
     allows: 'quantity',
-    values: cluster((spec) => presentValues(`${spec}.?storage.?size`, `${spec}.?helperPods.?proofVolume.?minSize`)),
+    values: cluster((spec) =>
+      presentValues(
+        `${spec}.?storage.?size`,
+        `${spec}.?storage.?growUpTo`,
+        `${spec}.?helperPods.?proofVolume.?minSize`,
+      ),
+    ),
   },
   memory: {
     field: 'spec.resources memory',

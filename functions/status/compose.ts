@@ -306,6 +306,7 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
       smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
+      growth: isOwn ? status.growth : undefined,
       authEnabled: status.authEnabled,
       lastRecovery,
     }),

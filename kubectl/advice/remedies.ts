@@ -357,6 +357,16 @@ const GROUPS = [
   },
   { reasons: ['VolumeFull'], suggest: combine(expandVolume, listStorageClasses), page: `${SPACE}#the-volume-is-full` },
   { reasons: ['NotAnswering'], suggest: diagnoseUnresponsive, page: PODS },
+  {
+    reasons: ['MemberSlow'],
+    suggest: combine(describePod, describeVolume, showEtcdLogs('')),
+    page: 'docs/runbooks/slow-disk.md',
+  },
+  {
+    reasons: ['MemoryLow'],
+    suggest: editField('the memory in spec.resources', 'raise'),
+    page: `${SCALING}#changing-cpu-and-memory`,
+  },
   { reasons: ['CrashLooping'], suggest: showEtcdLogs(' --previous'), page: PODS },
   {
     reasons: ['HistoryGrowing'],

@@ -21,6 +21,7 @@ export type SimulatedStep = {
     | 'ReplaceMember'
     | 'StopMember'
     | 'StartMember'
+    | 'ResizeMember'
     | 'GrowVolume'
     | 'WriteMetadata'
     | 'PrepareDowngrade'

@@ -151,7 +151,12 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
     case 'WriteMetadata': {
       const uids = new Set([...step.pods, ...step.volumes].map(({ uid }) => uid));
       return mapMembers(observed, ({ templateHash, restartHash, spec, ...member }) => {
-        const forPod = { metadata: metadataRecord(spec.template.metadata), templateHash, restartHash };
+        const forPod = {
+          metadata: metadataRecord(spec.template.metadata),
+          templateHash,
+          restartHash,
+          fixedHash: member.fixedHash,
+        };
         const forVolume = { metadata: metadataRecord(spec.volumeClaimTemplate?.metadata ?? {}) };
         return {
           ...member,
@@ -161,6 +166,17 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
         };
       });
     }
+    case 'ResizePod':
+      return mapMembers(observed, (member) => {
+        const { templateHash, restartHash } = member;
+        const resources = { requested: step.resources, actual: step.resources, isInfeasible: false };
+        const pods = member.pods.map((pod) => ({ ...pod, templateHash, restartHash, resources }));
+        return member.name === step.member ? { ...member, pods } : member;
+      });
+    case 'DivertClients':
+      return mapPods(observed, (pod) =>
+        step.pods.some(({ uid }) => uid === pod.uid) ? { ...pod, diverted: step.away || undefined } : pod,
+      );
     case 'GrowVolumes':
       return mapMembers(observed, (member) => ({
         ...member,

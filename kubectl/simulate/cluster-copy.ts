@@ -2,6 +2,7 @@
  * Builds the planner's view of a live cluster from the status of its objects. Members reported as serving are modelled
  * as healthy, and all others as unreachable.
  */
+
 import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -20,6 +21,7 @@ import type {
 import { majority } from '../../runtime/core/cluster/state.ts';
 import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
 import { TOPOLOGY_KEYS } from '../../runtime/core/placement/domains.ts';
+import { readResources } from '../../runtime/core/pods/pod-resources.ts';
 import { isSchedulable, mayRunOn } from '../../runtime/core/pods/scheduling.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
@@ -30,6 +32,7 @@ import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
 export type Hashes = {
   readonly templateHash: (spec: EtcdMemberSpec) => string;
   readonly restartHash: (spec: EtcdMemberSpec) => string;
+  readonly fixedHash: (spec: EtcdMemberSpec) => string;
 };
 
 /** The objects read from a live cluster. */
@@ -79,6 +82,7 @@ export const servingPod = (
     config: undefined,
     templateHash: member.templateHash,
     restartHash: member.restartHash,
+    fixedHash: member.fixedHash,
     metadata: metadataRecord(member.spec.template.metadata),
     verifiedContainer: uid,
     container: {
@@ -186,6 +190,7 @@ export const memberFrom = (
   status,
   templateHash: hashes.templateHash(spec),
   restartHash: hashes.restartHash(spec),
+  fixedHash: hashes.fixedHash(spec),
   pods: before?.pods ?? [],
   volumes: before?.volumes ?? [],
 });
@@ -230,6 +235,8 @@ const currentPod = (
           config: annotations[ANNOTATIONS.config],
           templateHash: annotations[ANNOTATIONS.template],
           restartHash: annotations[ANNOTATIONS.restart],
+          fixedHash: annotations[ANNOTATIONS.fixed] ?? serving.fixedHash,
+          resources: annotations[ANNOTATIONS.fixed] === undefined ? undefined : pod && readResources(pod),
           metadata: annotations[ANNOTATIONS.metadata],
         }),
     ...(node === undefined
@@ -292,9 +299,9 @@ export const withAllServing = (observed: Observed): Observed => {
     members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => {
-        const { config, templateHash, restartHash, metadata } = pod;
+        const { config, templateHash, restartHash, fixedHash, resources, metadata } = pod;
         const serving = servingPod(observed, member, pod.incarnation, leaderID);
-        return { ...serving, config, templateHash, restartHash, metadata };
+        return { ...serving, config, templateHash, restartHash, fixedHash, resources, metadata };
       }),
     })),
   };

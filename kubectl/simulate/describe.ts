@@ -67,6 +67,8 @@ export const describeStep = (
         step.volumes.map(({ uid }) => uid),
         'GrowVolume',
       );
+    case 'ResizePod':
+      return [{ do: 'ResizeMember', member: step.member }];
     case 'WriteMetadata':
       return [{ do: 'WriteMetadata' }];
     case 'Downgrade':

@@ -180,6 +180,7 @@ const withMutualTls = (hashes: Hashes, { spec: current }: EtcdQuorum): Hashes =>
   return {
     templateHash: (spec) => hashes.templateHash(spec) + suffix(spec),
     restartHash: (spec) => hashes.restartHash(spec) + suffix(spec),
+    fixedHash: (spec) => hashes.fixedHash(spec) + suffix(spec),
   };
 };
 

@@ -193,6 +193,8 @@ export type HashCheckContext = Pick<ControllerContext, 'probe' | 'log'> & {
 export type HashCheck = {
   /** Starts a round in the background if one is due, and returns the cluster's last confirmed verdict. */
   poll(ctx: HashCheckContext, observed: Observed): HashVerdict | undefined;
+  /** Hashes a large member that has just restarted. It must follow `poll`, and precede opening the member to clients. */
+  scanRestarted(ctx: HashCheckContext, observed: Observed, signal: AbortSignal): Promise<void>;
   /** When this process last found all members in agreement, in milliseconds since the epoch, by {@link clusterKey}. */
   lastAgreed(): ReadonlyMap<string, number>;
 };
@@ -245,6 +247,8 @@ type Settings = {
 type Features = {
   /** Whether a CA rotation must wait for the Secrets of EtcdUsers. Unset if no EtcdUsers are reconciled. */
   readonly observeUserSecrets?: (ctx: ControllerContext, observed: Observed) => Observed['userSecrets'];
+  /** Whether an archiver of the cluster was taking a base snapshot when it was last polled. */
+  readonly isTakingBase?: (cluster: ClusterName) => boolean;
   /** Run in this order. */
   readonly alarmProbes: readonly AlarmProbe[];
   /** Unset if hashes are compared only after an alarm. */

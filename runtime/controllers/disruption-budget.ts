@@ -8,6 +8,7 @@ import {
   clusterLabels,
   GROUP,
   LABELS,
+  ROLE_DIVERTED,
   ROLE_UNVERIFIED,
   ROLE_VOTER,
   voterSelector,
@@ -91,7 +92,9 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
           // A voter that restarts during a quorum loss cannot be verified until quorum returns, which may depend on it.
           selector: {
             matchLabels,
-            matchExpressions: [{ key: LABELS.role, operator: 'In', values: [ROLE_VOTER, ROLE_UNVERIFIED] }],
+            matchExpressions: [
+              { key: LABELS.role, operator: 'In', values: [ROLE_VOTER, ROLE_UNVERIFIED, ROLE_DIVERTED] },
+            ],
           },
           // Without quorum no member is ready, so AlwaysAllow would let a drain evict all of them.
           unhealthyPodEvictionPolicy: 'IfHealthyBudget',

@@ -10,6 +10,7 @@ import { setBudget } from './disruption-budget.ts';
 import { blockWrites, endSearch, startSearch, unblockWrites } from './histories/steps.ts';
 import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/bootstrap.ts';
 import { removeFinalizers, teardown } from './members/deletion.ts';
+import { divertClients } from './members/divert.ts';
 import { deleteEarly, provisionVolumeEarly } from './members/early-volume.ts';
 import {
   adopt,
@@ -59,7 +60,14 @@ import { seed } from './restore/seed.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { snapshotOldMembers } from './takeover/first-snapshot.ts';
 import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
-import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
+import {
+  downgrade,
+  growVolumes,
+  recordGrowth,
+  resizePod,
+  updatePeer,
+  writeMetadata,
+} from './updates/without-restart.ts';
 import { DONE, type Outcome, type StepContext } from './writes.ts';
 
 const noop = async (): Promise<Outcome> => DONE;
@@ -83,6 +91,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   Configure: configure,
   OpenToClients: openToClients,
   CloseToClients: closeToClients,
+  DivertClients: divertClients,
   LabelOldMember: labelOldMember,
   StopWrongData: stopWrongData,
   SetBudget: setBudget,
@@ -100,6 +109,8 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   EndOperation: endOperation,
 
   WriteMetadata: writeMetadata,
+  ResizePod: resizePod,
+  RecordGrowth: recordGrowth,
   UpdatePeer: updatePeer,
   Downgrade: downgrade,
   GrowVolumes: growVolumes,

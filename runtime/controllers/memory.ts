@@ -1,4 +1,5 @@
 /** What the controller remembers between reconciles. It must work correctly after losing all of it in a restart. */
+import type { Latencies } from '../core/cluster/latency.ts';
 import type { History, Observed, WrittenEntries } from '../core/cluster/observed.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
 
@@ -13,6 +14,11 @@ export type Memory = {
   readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
   /** The uncompacted history of each cluster, by `clusterKey`, and when to repeat a sample that failed. */
   readonly histories: Map<string, { readonly history: History | undefined; readonly retryAt?: number }>;
+  /** The comparison of each cluster's members, by `clusterKey`, with the Raft index of its last sample. */
+  readonly latencies: Map<
+    string,
+    { readonly latencies: Latencies; readonly index: bigint; readonly notBefore: number }
+  >;
   /**
    * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
    * to unblock them.
@@ -36,14 +42,15 @@ export const createMemory = (): Memory => ({
   revisions: new Map(),
   lastSeen: new Map(),
   histories: new Map(),
+  latencies: new Map(),
   unresponsive: new Map(),
   authStatusCache: new Map(),
   deleted: new Set(),
   earlyVolumeFailedAt: new WeakMap(),
 });
 
-export const forgetCluster = ({ lastSeen, histories, authStatusCache }: Memory, key: string): void => {
-  for (const byCluster of [lastSeen, histories, authStatusCache]) byCluster.delete(key);
+export const forgetCluster = ({ lastSeen, histories, latencies, authStatusCache }: Memory, key: string): void => {
+  for (const byCluster of [lastSeen, histories, latencies, authStatusCache]) byCluster.delete(key);
 };
 
 const MAX_TRACKED_DELETIONS = 2_000;

@@ -26,6 +26,7 @@ import { observedBudget, observedMembers, observedQuorum, observedRestores } fro
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
 import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
 import { observeHistory } from './observe/history.ts';
+import { observeLatencies } from './observe/latencies.ts';
 import { isLocalVolume } from './observe/nodes.ts';
 import { observePlaces } from './observe/places.ts';
 import { observedPod } from './observe/pods.ts';
@@ -101,7 +102,8 @@ export const observe = async (ctx: ControllerContext, cluster: ClusterName, sign
     observeCluster(ctx, cluster, limited),
   );
   const hashVerdict = ctx.hashCheck?.poll(ctx, observed);
-  return hashVerdict === undefined ? observed : { ...observed, hashVerdict };
+  await ctx.hashCheck?.scanRestarted(ctx, observed, signal);
+  return { ...observed, ...omitUndefined({ hashVerdict, latencies: await observeLatencies(ctx, observed, signal) }) };
 };
 
 const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {

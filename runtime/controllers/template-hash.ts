@@ -4,42 +4,45 @@
  */
 import { createHash } from 'node:crypto';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { restartRelevantSpec, withoutResources } from '../../api/restart-part.ts';
 import { sortedJson } from '../../api/util/sorted-json.ts';
 
 export const contentHash = (value: unknown): string =>
   createHash('sha256').update(sortedJson(value)).digest('hex').slice(0, 32);
 
+type Hash = (spec: EtcdMember['spec']) => string;
+
 /**
  * Memoized by spec object, because hashing dominates the cost of a steady-state reconcile. This is safe because cached
  * objects are replaced on a watch event and never mutated.
  */
-const templateHashes = new WeakMap<EtcdMember['spec'], string>();
+const hashOf = (select: (spec: EtcdMember['spec']) => unknown): Hash => {
+  const hashes = new WeakMap<EtcdMember['spec'], string>();
+  return (spec) => {
+    const hash = hashes.get(spec) ?? contentHash(select(spec));
+    hashes.set(spec, hash);
+    return hash;
+  };
+};
 
 /**
  * Hashes everything that takes effect only in a new Pod or after etcd restarts. Never change the computation: running
  * Pods carry this hash, so upgrading the operator would restart the members of every cluster. Include a new field only
  * when it is set.
  */
-export const templateHash = (spec: EtcdMember['spec']): string => {
-  const { template, options, version, tls } = spec;
-  const known = templateHashes.get(spec);
-  if (known !== undefined) return known;
-  const hash = contentHash({ spec: template.spec, metadata: template.metadata, options, version, tls });
-  templateHashes.set(spec, hash);
-  return hash;
-};
-
-const restartHashes = new WeakMap<EtcdMember['spec'], string>();
+export const templateHash: Hash = hashOf(({ template: { spec, metadata }, options, version, tls }) => ({
+  spec,
+  metadata,
+  options,
+  version,
+  tls,
+}));
 
 /**
  * Hashes what takes effect only in a new Pod. The computation may change between versions, because this hash is
  * compared only when `templateHash` differs, to decide whether the change requires a restart.
  */
-export const restartHash = (spec: EtcdMember['spec']): string => {
-  const known = restartHashes.get(spec);
-  if (known !== undefined) return known;
-  const hash = contentHash(restartRelevantSpec(spec));
-  restartHashes.set(spec, hash);
-  return hash;
-};
+export const restartHash: Hash = hashOf(restartRelevantSpec);
+
+/** The same without the resources. If only `restartHash` differs, the Pod may be resized in place. */
+export const fixedHash: Hash = hashOf((spec) => restartRelevantSpec(withoutResources(spec)));

@@ -147,11 +147,14 @@ const ORDER: Readonly<Record<string, Order>> = {
     },
   },
   'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster terminate either way' },
-  'closeToClients, keepLostVolumes': {
+  'closeToClients, returnToClients': {
+    both: () => observed(...BOOTSTRAPPED, voter(0, 'running ready voter diverted'), voter(1), voter(2)),
+  },
+  'returnToClients, keepLostVolumes': {
     both: () =>
       observed(
         ...BOOTSTRAPPED,
-        voter(0, 'running ready voter'),
+        voter(0, 'running ready voter proven diverted'),
         voter(1),
         'slot 2 deleting inc=ccccc | volume ddddd cluster=c0',
       ),
@@ -202,13 +205,12 @@ const ORDER: Readonly<Record<string, Order>> = {
         { spec: { ifVolumesExist: 'Wait', backup: { destination: { pvc: { claimName: 'backups' } } } } },
       ),
   },
-  'searchBackups, formFromSnapshot': {
+  'searchBackups, growForRestore': { free: 'the second only acts on a restore that the search has let begin' },
+  'growForRestore, formFromSnapshot': {
     both: () =>
-      withQuorum(observed('want 1', 'slot 0'), {
-        spec: {
-          restore: { source: { pvc: { claimName: 'backups', subPath: 'last.db' } } },
-          backup: { destination: { pvc: { claimName: 'backups' } } },
-        },
+      withQuorum(observed('want 1', 'operation Restore demo-0', 'slot 0'), {
+        spec: { restore: { source: { pvc: { claimName: 'backups', subPath: 'last.db' } } }, growUpTo: '8Gi' },
+        status: { growth: { size: '2Gi' } },
       }),
   },
   'formFromSnapshot, formCluster': {
@@ -317,12 +319,13 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'there is no stand-in during a takeover',
   },
 
-  'moveLeaderOffNode, writeMetadata': {
+  'moveLeaderOffNode, avoidSlowMembers': { free: 'both choose the same leader' },
+  'avoidSlowMembers, writeMetadata': {
     both: () =>
       withPod(
         observed(
           ...BOOTSTRAPPED,
-          voter(0, 'running ready voter proven host=cordoned'),
+          voter(0).replace('slot 0', 'slot 0 slow=Fsync/200/2'),
           ...[1, 2].map((i) => voter(i, HOSTED)),
         ),
         1,
@@ -353,16 +356,8 @@ const ORDER: Readonly<Record<string, Order>> = {
   'updatePeerAddress, collectCaChanges': {
     free: 'a peer URL is updated in one call, and neither depends on the other',
   },
-  'collectCaChanges, rollOut': {
-    both: () => {
-      const client = { secretName: 'server', mutual: true };
-      const healthy = withSpec(observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2)), { tls: { client } });
-      return locked({
-        ...withPod(healthy, 1, { trust: { client: '<old>\n' } }),
-        certificates: [changedCA(healthy.now)],
-      });
-    },
-  },
+  'collectCaChanges, resizeInPlace': { free: 'a resize restarts nobody' },
+  'resizeInPlace, rollOut': { both: () => withOtherCPU() },
 
   'growFullVolume, configureAuth': {
     free: 'mutually exclusive: the first needs a member that is down, the second needs all members serving',
@@ -376,9 +371,10 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
   'defragment, moveLeaderOnRequest': { both: () => fullWithLeadRequest('defrag now all') },
-  'moveLeaderOnRequest, growVolumes': {
+  'moveLeaderOnRequest, growStorage': {
     free: 'leadership is transferred in one call, and neither depends on the other',
   },
+  'growStorage, growVolumes': { free: 'the first does nothing while a volume is smaller than its spec' },
   'growVolumes, spaceExhausted': {
     both: () => {
       const full = observed(
@@ -436,6 +432,17 @@ const withRemovedOldPod = (): Observed => {
   };
 };
 
+const withOtherCPU = (): Observed => {
+  const one = observed(...SINGLE_MEMBER, voter(0, 'running ready voter proven outdated'));
+  const containers = [{ name: 'etcd', resources: { requests: { cpu: '2' } } }];
+  const { members } = withSpec(one, { template: { metadata: {}, spec: { containers } } });
+  const before = { requests: { cpu: '1' } };
+  return withPod({ ...one, members: members.map((member) => ({ ...member, fixedHash: 'same' })) }, 0, {
+    fixedHash: 'same',
+    resources: { requested: before, actual: before, isInfeasible: false },
+  });
+};
+
 const SINGLE_MEMBER = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
 
 const neighbours = PHASES.flatMap(({ rules }) =>
@@ -456,6 +463,16 @@ describe('rule order', () => {
       assert.notEqual(below[1].evaluate(classify(input)), undefined, `${below[0]} returns no step in this state`);
     });
   }
+
+  it('collects changes of the CAs before any member restarts for them', () => {
+    const client = { secretName: 'server', mutual: true };
+    const healthy = withSpec(observed(...BOOTSTRAPPED, voter(0), voter(1), voter(2)), { tls: { client } });
+    const input = locked({
+      ...withPod(healthy, 1, { trust: { client: '<old>\n' } }),
+      certificates: [changedCA(healthy.now)],
+    });
+    assert.deepEqual([plan(input).rule, plan(input, [], 'collectCaChanges').rule], ['collectCaChanges', 'rollOut']);
+  });
 
   it('is documented for exactly the pairs of adjacent rules', () => {
     assert.deepEqual(

@@ -63,14 +63,17 @@ import {
   scaleDownStatefulSet,
   waitForAdoptedMembers,
 } from './takeover/stateful-set.ts';
+import { avoidSlowMembers, returnToClients } from './updates/avoid-slow.ts';
 import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
 import { abandonSurge, removeStandIn } from './updates/end-surge.ts';
 import { annotateForAutoscalers } from './updates/eviction.ts';
 import { growFullVolume } from './updates/full-volume.ts';
+import { growForRestore, growStorage } from './updates/growth.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
 import { moveMembers } from './updates/moves.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
+import { resizeInPlace } from './updates/resize.ts';
 import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
 import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 
@@ -107,6 +110,8 @@ export const PHASES: readonly Phase[] = [
     deleteCluster,
     // A Pod whose etcd has restarted must be removed from the client Service before any slow step.
     closeToClients,
+    // Only for a Pod that closeToClients leaves open. Clients may need it while any rule below waits.
+    returnToClients,
     // A deleted member that holds volumes of a former cluster would otherwise keep its finalizer forever.
     keepLostVolumes,
     // Follows deleteCluster, which determines whether the whole cluster or only a member was deleted.
@@ -142,6 +147,8 @@ export const PHASES: readonly Phase[] = [
     waitForPreviousVolumes,
     // The rules below would start a cluster that is empty or older than its backups.
     searchBackups,
+    // formFromSnapshot would retry on a volume that is too small.
+    growForRestore,
     // formCluster would bootstrap an empty cluster even though the spec references a snapshot.
     formFromSnapshot,
     // Always returns a step, so evaluation ends here until the cluster is bootstrapped.
@@ -215,6 +222,8 @@ export const PHASES: readonly Phase[] = [
   phase('updates', isListed, {
     // Transfers leadership before a drain evicts the leader.
     moveLeaderOffNode,
+    // Clients feel a slow member, whereas the rules below can wait or take long.
+    avoidSlowMembers,
     // Restarts no Pod, so it need not wait for any rule below.
     writeMetadata,
     // The rules below can wait for days, during which an autoscaler must not evict the only copy of the data.
@@ -227,6 +236,8 @@ export const PHASES: readonly Phase[] = [
     updatePeerAddress,
     // Batches changes to the trusted CAs, so that each member restarts only once.
     collectCaChanges,
+    // Spares the member that rollOut would restart next.
+    resizeInPlace,
     // Restarts a member only if no rule above has anything to do.
     rollOut,
   }),
@@ -246,6 +257,8 @@ export const PHASES: readonly Phase[] = [
     defragment,
     // Rollouts and defragmentation also transfer leadership and would immediately undo this.
     moveLeaderOnRequest,
+    // Decides on the sizes that growVolumes then requests.
+    growStorage,
     // A full database needs the larger volumes. If a StorageClass rejects them, only the rules below are delayed.
     growVolumes,
     // Requests manual action only when no pending rollout can raise the quota.

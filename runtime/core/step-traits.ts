@@ -61,6 +61,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Configure: DEFAULTS,
   OpenToClients: { ...DEFAULTS, event: events.openToClients },
   CloseToClients: { ...DEFAULTS, event: events.closeToClients },
+  DivertClients: { ...DEFAULTS, event: events.divertClients },
   LabelOldMember: DEFAULTS,
   StopWrongData: { ...DEFAULTS, event: events.stopWrongData },
   SetBudget: DEFAULTS,
@@ -92,6 +93,13 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   },
 
   WriteMetadata: DEFAULTS,
+  ResizePod: {
+    ...DEFAULTS,
+    event: events.resizePod,
+    // The member has to be able to restart with these resources later.
+    successors: (s, { pod }) => successorsOfRestart(s, pod),
+  },
+  RecordGrowth: { ...DEFAULTS, reportsStatus: true, event: events.recordGrowth },
   UpdatePeer: DEFAULTS,
   Downgrade: { ...DEFAULTS, event: events.downgrade },
   GrowVolumes: { ...DEFAULTS, retriesRarely: true },

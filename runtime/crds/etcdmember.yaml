@@ -403,6 +403,14 @@ spec:
                   properties:
                     revision: {type: string, pattern: '^[0-9]{1,19}$', description: The revision at which the difference was confirmed.}
                     noMajority: {type: boolean, description: 'True if the hashes do not show whose data is correct, so the operator replaces no member.'}
+                slowness:
+                  type: object
+                  description: Set while the member is slow, with the figures from when that was found.
+                  required: [cause, milliseconds, quorumMilliseconds]
+                  properties:
+                    cause: {type: string, enum: [Fsync, Commit, Network, Hung], description: 'What is slow: an fsync of the write-ahead log, a commit of the database, or a round trip from the other members. Hung means that no fsync completes.'}
+                    milliseconds: {type: integer, minimum: 0, maximum: 86400000, description: Its mean latency.}
+                    quorumMilliseconds: {type: integer, minimum: 0, maximum: 86400000, description: The mean latency that a majority of the members achieves.}
                 readyDetails:
                   type: object
                   description: >-

@@ -230,6 +230,14 @@ spec:
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('0')) > 0
                               message: spec.defaults.storage.size must be > 0 and a quantity; set the capacity of one member, such as 8Gi or 8G, not 8GB
+                        growUpTo:
+                          x-kubernetes-int-or-string: true
+                          maxLength: 32
+                          pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                          description: Lets the operator expand the volumes up to this size as the data grows, and raise etcd's quota with them, to at most 8 GiB, which takes 26Gi. size and options.quotaBackendBytes are then only the starting values, and status.growth has the current ones. The StorageClass must allow expansion.
+                          x-kubernetes-validations:
+                            - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
+                              message: spec.defaults.storage.growUpTo must be a quantity of at least 1Gi, such as 26Gi
                         storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes.'}
                         ifExists: {type: string, enum: [Wait, Ignore], description: 'What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.'}
                         retention: {type: string, enum: [Delete, Retain], description: 'What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.'}
@@ -530,6 +538,7 @@ spec:
                       properties:
                         repository: {type: string, maxLength: 255, description: Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with., x-kubernetes-validations: [{rule: "self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')", message: 'spec.defaults.image.repository must be an image repository without a tag or digest, such as registry.example.org/mirror/etcd; the tag comes from spec.version'}]}
                     rebalance: {type: boolean, description: 'Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.'}
+                    slowMembers: {type: string, enum: [Avoid, Report, Ignore], description: "What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose."}
                     progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600.}
                 limits:
                   type: object

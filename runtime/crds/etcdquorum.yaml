@@ -52,6 +52,8 @@ spec:
                 replaceVolumes: {type: boolean, description: Whether members are replaced if their volume has another class or is larger than requested.}
                 ifVolumesExist: {type: string, enum: [Wait, Ignore], description: Copied from spec.storage.ifExists of the EtcdCluster.}
                 rebalance: {type: boolean, description: Whether members are moved off a node or zone whose loss would cost the quorum.}
+                growUpTo: {type: string, maxLength: 32, description: The size up to which the volumes may grow with the data.}
+                slowMembers: {type: string, enum: [Avoid, Report, Ignore], description: What to do about a slow member. Defaults to Avoid.}
                 suspend: {type: boolean, description: Whether the controller only reports the status and changes nothing.}
                 progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded.}
                 restore:
@@ -775,6 +777,12 @@ spec:
                     phase: {type: string, enum: [TrustingBoth, Announcing, Delivering, DroppingOld], description: 'TrustingBoth: members restart to trust the old and the new CA. Announcing: clients get time to pick up both. Delivering: members receive the new certificate. DroppingOld: members restart to trust only the new CA.'}
                     certificates: {type: array, maxItems: 5, items: {type: string, enum: [server, client, peer, consumer, gateway]}, description: Certificates whose CA is being rotated.}
                 certificatesExpireAt: {type: string, format: date-time, description: Earliest expiry time of the certificates in use.}
+                growth:
+                  type: object
+                  description: What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
+                  properties:
+                    size: {type: string, maxLength: 64, description: Size of each volume.}
+                    quotaBackendBytes: {type: integer, format: int64, minimum: 1, description: Quota of each member in bytes.}
                 smallestVolumeSize: {type: string, maxLength: 64, description: 'Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.'}
                 externalAccess:
                   type: object

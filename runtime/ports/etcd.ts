@@ -318,6 +318,16 @@ export type EtcdClients = {
 /** The result of a health check, with etcd's message if it failed. */
 export type EtcdProbe = { readonly ok: true } | { readonly ok: false; readonly why: string };
 
+/** The sum and count of a histogram since etcd started. */
+export type LatencyTotals = { readonly seconds: number; readonly count: number };
+
+export type EtcdLatencies = {
+  readonly fsync: LatencyTotals | undefined;
+  readonly commit: LatencyTotals | undefined;
+  /** The round trips to each other member. etcd adds a sample every 30 s. */
+  readonly peers: ReadonlyMap<MemberId, LatencyTotals>;
+};
+
 /**
  * Values from a member's metrics port, which responds even when its client port does not. Missing metrics are
  * undefined.
@@ -347,6 +357,8 @@ export type EtcdMetrics = {
    * so it is only comparable within one cluster ID.
    */
   readonly authRevision: bigint | undefined;
+  /** Absent if the member reports none. */
+  readonly latencies?: EtcdLatencies;
 };
 
 /**

@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command. `fleet` and `resize` run only if they are named.
+ * a missed budget is reported but does not fail the command. `pauses`, `fleet` and `resize` run only if they are named.
  */
 
 import { loadavg } from 'node:os';
@@ -12,6 +12,7 @@ import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFleet } from './fleet/fleet.ts';
 import { benchFunction, type Measurement } from './function.ts';
+import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
 import { printMeasurement } from './print.ts';
 import { benchRenewal } from './renewal.ts';
@@ -42,11 +43,12 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   breaker: onCluster(benchBreaker),
   settled: onCluster(benchSettled),
   users: onCluster(benchUsers),
+  pauses: onCluster(benchPauses),
   fleet: benchFleet,
   resize: benchResize,
 };
-/** The first takes an hour, and the second replaces the local cluster. */
-const ONLY_IF_NAMED = ['fleet', 'resize'];
+/** The first two take an hour each, and the last replaces the local cluster. */
+const ONLY_IF_NAMED = ['pauses', 'fleet', 'resize'];
 
 const requested = process.argv.slice(2);
 const unknown = requested.filter((name) => !(name in benches));

@@ -14,15 +14,19 @@ export const archiverPod = async (ns: TestNamespace): Promise<Stored<Pod>> =>
     ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.podIP !== undefined,
   ) ?? notYet('no archiver is running');
 
+export const archiverReport = async (ns: TestNamespace): Promise<ArchiverReport> => {
+  const url = `${addressURL('http', (await archiverPod(ns)).status?.podIP ?? '', AGENT_PORT)}/status`;
+  const response = await fetch(url, { signal: AbortSignal.timeout(5_000) }).catch((error) => notYet(String(error)));
+  return (await response.json()) as ArchiverReport;
+};
+
 /** Waits until all writes so far are restorable. It asks the archiver, because the status is written only rarely. */
 export const waitUntilArchived = (ns: TestNamespace): Promise<NonNullable<ArchiverReport['archive']>> => {
   const now = Date.now();
   return eventually(
     'all writes are archived',
     async () => {
-      const url = `${addressURL('http', (await archiverPod(ns)).status?.podIP ?? '', AGENT_PORT)}/status`;
-      const response = await fetch(url, { signal: AbortSignal.timeout(5_000) }).catch((error) => notYet(String(error)));
-      const report = (await response.json()) as ArchiverReport;
+      const report = await archiverReport(ns);
       const { clusterID, archive } = report;
       assert.equal(clusterID, (await getQuorum(ns, 'demo')).status?.clusterID);
       const isArchived = archive?.needsBase === false && Date.parse(archive.archivedUntil ?? '') > now;

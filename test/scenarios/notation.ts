@@ -13,6 +13,7 @@
  *   hash 7 at revision 9, compacted at revision 1.
  * - On a slot, `differs=9` records that its data differed from the majority's at revision 9, and `disputed=9` that
  *   there was no majority.
+ * - On a slot, `slow=Fsync/200/2` records that an fsync takes 200 ms against 2 ms on the others.
  * - `defrag nightly all left=demo-1 work=demo-2/16` is a running EtcdDefrag with demo-1 pending and demo-2, whose
  *   database was 16 MiB, in progress.
  * - On a Pod, `other=ErrImagePull` or `other=30` is an unready sidecar that is waiting for that reason or has run for
@@ -237,6 +238,7 @@ const parsePod = (member: string, text: string, shape: Shape): ObservedPod => {
     createdAt: START - Number(fields.get('age') ?? 60) * 1_000,
     controllerUID: fields.get('owner') ?? CLUSTER_UID,
     voterRole: has('voter'),
+    diverted: has('diverted') || undefined,
     config: has('unconfigured')
       ? undefined
       : has('new')
@@ -366,7 +368,10 @@ const parseSlot = (line: string, shape: Shape): ObservedMember => {
   const incarnation = fields.get('inc');
   const reason = fields.get('reason');
   const revision = fields.get('differs') ?? fields.get('disputed');
+  const [cause, own, quorum] = fields.get('slow')?.split('/') ?? [];
+  const slowness = { cause: cause as 'Fsync', milliseconds: Number(own), quorumMilliseconds: Number(quorum) };
   const status: EtcdMemberStatus = {
+    ...(cause === undefined ? {} : { slowness }),
     ...(revision === undefined ? {} : { dataDifference: { revision, noMajority: fields.has('disputed') } }),
     ...(fields.has('phase') ? { phase: fields.get('phase') as NonNullable<EtcdMemberStatus['phase']> } : {}),
     ...omitUndefined({ incarnation }),
@@ -455,6 +460,7 @@ export const parseObserved = (notation: string): Observed => {
   let shape = DEFAULT_SHAPE;
   let replicas = 3;
   let status: EtcdQuorumStatus = {};
+  let slowMembers: 'Report' | undefined;
   let quorumExists = true;
   let quorumOwner: string | undefined = CLUSTER_UID;
   let parsed: Observed = {
@@ -605,6 +611,9 @@ export const parseObserved = (notation: string): Observed => {
       case 'defrag':
         parsed = { ...parsed, defrags: [...(parsed.defrags ?? []), parseDefrag(rest[0] ?? '', fields)] };
         break;
+      case 'slowMembers':
+        slowMembers = rest[0] as 'Report';
+        break;
       case 'snapshotting':
         parsed = { ...parsed, snapshotting: rest[0] };
         break;
@@ -627,6 +636,7 @@ export const parseObserved = (notation: string): Observed => {
             replicas,
             version: shape.version,
             medium: shape.medium,
+            ...omitUndefined({ slowMembers }),
             ...(parsed.budget === undefined
               ? {}
               : { resourceRefs: [{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: CLUSTER }] }),

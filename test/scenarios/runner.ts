@@ -235,6 +235,12 @@ export const describeStep = (step: Step): string => {
       return `RecordAuth ${step.enabled ? 'on' : 'off'}`;
     case 'UseCertificate':
       return `UseCertificate ${step.role}: ${step.what}`;
+    case 'DivertClients':
+      return `DivertClients ${step.away ? 'from' : 'back to'} ${names(step.pods)}`;
+    case 'ResizePod':
+      return `ResizePod ${step.pod.name}`;
+    case 'RecordGrowth':
+      return `RecordGrowth: ${step.why}`;
     case 'FetchCertificates':
       return `FetchCertificates ${names(step.pods)}`;
     case 'BeginReturn':

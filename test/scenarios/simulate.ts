@@ -1839,6 +1839,10 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'UseCertificate':
     case 'FetchCertificates':
       throw new Violation(`${step.do}: TLS and passwords are not simulated`);
+    case 'DivertClients':
+    case 'ResizePod':
+    case 'RecordGrowth':
+      throw new Violation(`${step.do}: latencies, resources and sizes are not simulated`);
     case 'StartSearch':
     case 'EndSearch':
     case 'BlockWrites':

@@ -1,6 +1,8 @@
 /** Builds the result of `lead`: whether a member can become the leader, and the progress of the request. */
+
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
+import { isOutlier } from '../../../api/slowness.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { isAdoptedInPlace } from '../../cluster/adopted.ts';
@@ -61,6 +63,9 @@ export const buildLeaderChange = (
   }
   if (own?.serving !== true) return report(stopped, `${name} is not serving, so it cannot become the leader.`, why);
   if (own.role === 'Leader') return report('Done', `${name} is the leader until the next election.`);
+  const { slowness } = member.status ?? {};
+  if (slowness !== undefined && isOutlier(slowness) && quorum?.spec.slowMembers !== 'Report')
+    return report(stopped, `${name} is slow, so the operator keeps leadership away from it.`, why);
   if (requestedAt === undefined)
     return report('Ready', `Requesting a leadership transfer to ${name}. Writes pause briefly.`);
   return observed.now - requestedAt < REPORTED_WITHIN_MS

@@ -4,14 +4,16 @@
  */
 
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
+import { MAX_GROWN_QUOTA, quotaForVolume } from '../../../api/default-quota.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { compare } from '../../../api/util/quantity.ts';
+import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
@@ -82,6 +84,14 @@ const REVERTS = 'this reverts the incomplete expansion. Volumes that have alread
 const lowersSize = ({ storage: current }: EtcdClusterSpec, { storage: desired }: EtcdClusterSpec): boolean =>
   current?.size !== undefined && desired?.size !== undefined && compare(desired.size, current.size) < 0;
 
+const describeGrowth = ({ storage: { growUpTo } = {} }: EtcdClusterSpec): readonly string[] => {
+  if (growUpTo === undefined) return ['the volumes and the quota stay as they are, and no longer grow with the data'];
+  const quota = formatBytes(BigInt(quotaForVolume(quantityToNumber(growUpTo) ?? 0, MAX_GROWN_QUOTA)));
+  return [
+    `whenever the data takes 60% of the quota, the volumes grow, up to ${growUpTo}, and the members restart with a higher quota, up to ${quota}`,
+  ];
+};
+
 const collectRemarks = (
   { steps }: Simulated,
   { metadata, spec }: EtcdCluster,
@@ -100,6 +110,7 @@ const collectRemarks = (
     ...(desired.storage?.replaceVolumes === true && lowersSize(spec, desired)
       ? ['the operator first checks that the database fits on the smaller volumes']
       : []),
+    ...(desired.storage?.growUpTo === spec.storage?.growUpTo ? [] : describeGrowth(desired)),
     ...(!equalJson(spec.tls, desired.tls) ? [CERTIFICATES] : []),
     ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
       ? ['Crossplane reconciliation is paused for this EtcdCluster, so changes take effect only after it is resumed']

@@ -14,6 +14,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<SimulatedStep['do'], (member: string) =
     `${member} is replaced: its data is deleted, and the new member replicates it from the others`,
   StopMember: (member) => `${member} stops and keeps its data`,
   StartMember: (member) => `${member} starts with its existing data`,
+  ResizeMember: (member) => `${member} is resized while it runs, or restarts if its node has no room`,
   GrowVolume: (member) => `the volume of ${member} is expanded while the member runs`,
   WriteMetadata: () => 'the operator updates labels and annotations in place, without restarting members',
   PrepareDowngrade: () => 'etcd rewrites its data for the lower version',

@@ -11,6 +11,8 @@ const TITLES: ReadonlyMap<string, string> = new Map([
   ['RolloutHeld', 'Rolling update on hold'],
   ['LeaderMoved', 'Leadership transferred'],
   ['NotAnswering', 'Member not responding'],
+  ['MemberSlow', 'Slow member'],
+  ['MemoryLow', 'Too little memory'],
   ['OldMemberDown', 'Adopted member down'],
   ['Proving', 'Verifying member'],
   ['Returning', 'Recreating from retained volumes'],

@@ -2,7 +2,8 @@
  * Parses the few member metrics that the controller needs from the Prometheus text format. Tenants choose the image
  * that members run, so the input may be crafted to be slow to parse; it is therefore scanned in a single linear pass.
  */
-import type { EtcdMetrics } from '../../ports/etcd.ts';
+import { isClusterID } from '../../../api/names.ts';
+import type { EtcdMetrics, LatencyTotals } from '../../ports/etcd.ts';
 
 /** Over ten times the length of any line of interest. Longer lines are skipped. */
 const MAX_LINE_LENGTH = 1_000;
@@ -27,8 +28,22 @@ const VALUES = [
 /** Info-style metrics, mapped to the label that carries their value. */
 const LABELS = { etcd_server_version: 'server_version', etcd_cluster_version: 'cluster_version' } as const;
 
-type Name = (typeof VALUES)[number] | keyof typeof LABELS;
-const NAMES: ReadonlySet<string> = new Set([...VALUES, ...Object.keys(LABELS)]);
+const HISTOGRAMS = {
+  fsync: 'etcd_disk_wal_fsync_duration_seconds',
+  commit: 'etcd_disk_backend_commit_duration_seconds',
+  peers: 'etcd_network_peer_round_trip_time_seconds',
+} as const;
+type Histogram = (typeof HISTOGRAMS)[keyof typeof HISTOGRAMS];
+/** A member also keeps the series of peers that have left. */
+const MAX_PEERS = 64;
+
+/** The series of a peer are stored as `<name> <member ID>`. */
+type Name = (typeof VALUES)[number] | keyof typeof LABELS | `${Histogram}_${'sum' | 'count'}${string}`;
+const NAMES: ReadonlySet<string> = new Set([
+  ...VALUES,
+  ...Object.keys(LABELS),
+  ...Object.values(HISTOGRAMS).flatMap((name) => [`${name}_sum`, `${name}_count`]),
+]);
 
 type Sample = { readonly name: Name; readonly labels: string; readonly value: string };
 
@@ -45,7 +60,9 @@ const parseSample = (line: string): Sample | undefined => {
     .slice(end + 1)
     .trim()
     .split(' ', 1);
-  return { name: name as Name, labels: labelled ? line.slice(brace + 1, end) : '', value };
+  const labels = labelled ? line.slice(brace + 1, end) : '';
+  const peer = name.startsWith(HISTOGRAMS.peers) ? ` ${findLabel(labels, 'To')}` : '';
+  return { name: `${name}${peer}` as Name, labels, value };
 };
 
 const findLabel = (labels: string, name: string): string | undefined => {
@@ -98,6 +115,27 @@ const readCompaction = (samples: ReadonlyMap<Name, string>): Pick<EtcdMetrics, '
   return { compaction: begun > ended ? 'running' : ended > 0n ? 'finished' : 'none' };
 };
 
+const readTotals = (samples: ReadonlyMap<Name, string>, name: Histogram, peer = ''): LatencyTotals | undefined => {
+  const read = (part: 'sum' | 'count'): number => Number(samples.get(`${name}_${part}${peer}`) || Number.NaN);
+  const totals = { seconds: read('sum'), count: read('count') };
+  return Object.values(totals).every((value) => value >= 0 && value <= Number.MAX_SAFE_INTEGER) ? totals : undefined;
+};
+
+const readLatencies = (samples: ReadonlyMap<Name, string>): Pick<EtcdMetrics, 'latencies'> => {
+  const fsync = readTotals(samples, HISTOGRAMS.fsync);
+  if (fsync === undefined) return {};
+  const prefix = `${HISTOGRAMS.peers}_sum `;
+  const peers = [...samples.keys()]
+    .flatMap((name) => (name.startsWith(prefix) ? [name.slice(prefix.length)] : []))
+    .filter(isClusterID)
+    .slice(0, MAX_PEERS)
+    .flatMap((id) => {
+      const totals = readTotals(samples, HISTOGRAMS.peers, ` ${id}`);
+      return totals === undefined ? [] : [[id, totals] as const];
+    });
+  return { latencies: { fsync, commit: readTotals(samples, HISTOGRAMS.commit), peers: new Map(peers) } };
+};
+
 /** Throws a RangeError if the text has implausibly many metrics. */
 export const readEtcdMetrics = (text: string): EtcdMetrics => {
   const samples = parseSamples(text);
@@ -115,6 +153,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     currentRevision: parseInteger(samples.get('etcd_debugging_mvcc_current_revision')),
     compactRevision: compacted === '-1' ? 0n : parseInteger(compacted),
     ...readCompaction(samples),
+    ...readLatencies(samples),
     keys: parseInteger(samples.get('etcd_debugging_mvcc_keys_total')),
     quotaBackendBytes: parseInteger(samples.get('etcd_server_quota_backend_bytes')),
     // etcd reports 0 until it has opened its database. Auth revisions start at 1.

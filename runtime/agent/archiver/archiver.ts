@@ -118,6 +118,7 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
     signal,
   };
   const closing = new Closing(ctx);
+  const bases = createBaseTask(ctx);
   let writer: LogWriter | undefined;
 
   const run = async (): Promise<void> => {
@@ -134,7 +135,6 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
     await members.reloadCredentials();
     writer = new LogWriter(catalog, clock, findHead(catalog.all) ?? 0);
     const follower = new Follower(ctx, writer, resumed);
-    const takeBaseIfDue = createBaseTask(ctx);
     const checkStore = createHeartbeatTask(ctx);
     const maintain = createMaintenanceTask(ctx);
     const maintenanceMs = Math.min(MAINTENANCE_INTERVAL_MS, request.keepForMs / 6);
@@ -150,7 +150,7 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
       repeat(ctx, 'base', BASE_CHECK_MS, async () => {
         archive.keys = await tools.readKeys();
         // The snapshot of another history would be folded with this log into data that never existed.
-        if (follower.isFollowing && claim.isValid) await takeBaseIfDue();
+        if (follower.isFollowing && claim.isValid) await bases.takeIfDue();
       }),
       // The first round waits, so that it does not compete with catching up.
       sleep(clock, maintenanceMs / 10, signal).then(() =>
@@ -164,6 +164,7 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
     report: () => ({
       clusterID,
       problems: ctx.problems.list(),
+      ...(bases.isTaking ? { takingBase: true } : {}),
       ...(writer === undefined ? {} : { archive: describeArchive(ctx, writer, closing) }),
     }),
     stopped: run().finally(() => members.close()),

@@ -1,4 +1,5 @@
 /** Takes the archive's base snapshots. They are ordinary snapshots with a manifest, so they can be restored alone. */
+
 import { hash, randomUUID } from 'node:crypto';
 import { compareVersions, minorOf } from '../../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../adapters/etcd/clients.ts';
@@ -11,6 +12,7 @@ import { assertTested } from '../archive/etcd-schema.ts';
 import { storeSnapshot } from '../snapshot/take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 import { firstSuccess } from './members.ts';
+import { abortIfBlocked, SourceBlocked } from './yield-to-clients.ts';
 
 const STATE_INTERVAL_MS = 10_000;
 
@@ -53,11 +55,14 @@ const createStateReader = (ctx: ArchiverContext): (() => Promise<string>) => {
   };
 };
 
-const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): Promise<void> => {
-  const { catalog, members, clock, signal } = ctx;
+const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause, aborts: number): Promise<void> => {
+  const { catalog, members, clock } = ctx;
+  const transfer = new AbortController();
+  const signal = AbortSignal.any([ctx.signal, transfer.signal]);
   const { archive } = catalog;
   const head = findHead(catalog.all) ?? 0;
-  const sources = (await findUpToDate(ctx)).map(({ client: { url } }) => ({ member: url, url }));
+  const responders = await findUpToDate(ctx);
+  const sources = responders.map(({ client: { url } }) => ({ member: url, url }));
   // Separate connections, so that the transfer delays no mark and a failed mark does not end the transfer.
   const etcd = createEtcdClients();
   try {
@@ -71,7 +76,12 @@ const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): 
         key: archive.keys?.current,
         signal,
       },
-      ({ revision }) => {
+      ({ revision, memberId }) => {
+        // Only a member's own address is certain to reach it, and those follow the Service's.
+        const source = members.clients.findLast((one) =>
+          responders.some(({ client, status }) => client === one && status.memberId === memberId),
+        );
+        if (source !== undefined) void abortIfBlocked(source, clock, transfer, aborts);
         if (revision < head) throw new Error(`the member is at revision ${revision}, but the archive is at ${head}`);
         return archive.key({ kind: 'base', name: baseName({ revision: Number(revision), time: clock.now(), state }) });
       },
@@ -79,18 +89,23 @@ const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause): 
     const base = parseObjectPath(key.slice(archive.prefix.length), Number(manifest.sizeBytes));
     if (base !== undefined) catalog.add(base);
     ctx.log('stored a base snapshot', { uri, cause });
+  } catch (error) {
+    throw transfer.signal.aborted ? transfer.signal.reason : error;
   } finally {
+    transfer.abort();
     etcd.close();
   }
 };
 
-/** Returns the task that takes a base snapshot if one is due. */
-export const createBaseTask = (ctx: ArchiverContext): (() => Promise<void>) => {
+export type BaseTask = { takeIfDue(): Promise<void>; isTaking: boolean };
+
+export const createBaseTask = (ctx: ArchiverContext): BaseTask => {
   const { catalog, clock, request } = ctx;
   const readState = createStateReader(ctx);
   let state = '';
   let readAt = Number.NEGATIVE_INFINITY;
-  return async () => {
+  let aborts = 0;
+  const takeIfDue = async (): Promise<void> => {
     if (clock.elapsed() - readAt >= STATE_INTERVAL_MS) {
       state = await readState();
       readAt = clock.elapsed();
@@ -98,6 +113,17 @@ export const createBaseTask = (ctx: ArchiverContext): (() => Promise<void>) => {
     const cause = findBaseCause({ ...catalog.summary(), now: clock.now(), keepForMs: request.keepForMs }, state);
     if (cause === undefined) return;
     state = await readState();
-    await takeBase(ctx, state, cause);
+    task.isTaking = true;
+    try {
+      await takeBase(ctx, state, cause, aborts);
+      aborts = 0;
+    } catch (error) {
+      if (error instanceof SourceBlocked) aborts += 1;
+      throw error;
+    } finally {
+      task.isTaking = false;
+    }
   };
+  const task = { takeIfDue, isTaking: false };
+  return task;
 };

@@ -23,7 +23,7 @@ import { AGENT_PORT } from '../../core/snapshots/snapshot-job.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import type { ArchiverReport } from '../../core/store/archive.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey } from '../context.ts';
+import { type Caches, type ClusterName, clusterKey } from '../context.ts';
 import { observedCluster } from '../snapshots/snapshots.ts';
 import {
   type ArchiverPodContext,
@@ -106,6 +106,15 @@ const pollArchivers = async (scope: Scope, archive: ArchiveStatus): Promise<read
   if (lagMs !== undefined) memory.archivedUntil = at - lagMs;
   return archivers;
 };
+
+export const isTakingBase = (
+  { caches, archives }: { readonly caches: Pick<Caches, 'schedules'>; readonly archives: ArchiveContext['archives'] },
+  cluster: ClusterName,
+): boolean =>
+  caches.schedules.byIndex(clusterKey(cluster)).some(({ metadata: { name } }) => {
+    const reports = archives.get(clusterKey({ ...cluster, name }))?.poll?.reports.values() ?? [];
+    return [...reports].some((report) => report?.takingBase === true);
+  });
 
 /** The Pod that should run, or else what to do with the present ones and how that affects BackupHealthy. */
 type Desired =

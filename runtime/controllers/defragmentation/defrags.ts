@@ -31,7 +31,7 @@ export const reconcileDefrag = async (
   const cluster = { namespace, name: clusterRef.name };
   const defrag = observedDefrag(stored);
   const quorum = caches.quorums.get(namespace, clusterRef.name);
-  const { defrags = [], snapshotting } = observedDefrags(ctx, cluster);
+  const { defrags = [], ...transfers } = observedDefrags(ctx, cluster);
   const first = nextDefrag(defrags);
   const status = waitingStatus({
     now: clock.now(),
@@ -39,7 +39,7 @@ export const reconcileDefrag = async (
     original: originalOf(stored),
     quorum: quorum === undefined ? undefined : { spec: quorum.spec, status: quorum.status ?? {} },
     first: first?.uid === defrag.uid ? undefined : first?.name,
-    snapshotting,
+    ...transfers,
   });
   try {
     if (status !== undefined) {

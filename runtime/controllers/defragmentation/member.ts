@@ -1,9 +1,11 @@
 /** Defragments members for an EtcdDefrag and records the results in its status. */
+
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { defragmented, failed, isInProgress, progress } from '../../core/defragmentation/progress.ts';
 import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { clientForPod } from '../member-calls.ts';
+import { divertBeforeBlocking } from '../members/divert.ts';
 import { defragmentationTimeoutMs } from '../members/space.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { writeDefrag } from './status.ts';
@@ -50,6 +52,7 @@ export const defragmentOnRequest = async (stepCtx: StepContext, step: StepOf<'De
   const write = (status: EtcdDefragStatus): Promise<void> =>
     writeDefrag(ctx, observed.namespace, defrag, status, signal);
   try {
+    await divertBeforeBlocking(stepCtx, step);
     await client.defragment({ signal, deadlineMs: defragmentationTimeoutMs(step.inUse) });
   } catch (error) {
     // This process is shutting down or has lost the lease. The next leader continues the run.

@@ -18,11 +18,11 @@ export const observedDefrag = ({ metadata, spec, status = {} }: Stored<EtcdDefra
   status,
 });
 
-/** Returns the unfinished EtcdDefrags, and the running EtcdSnapshot that every defragmentation must wait for. */
+/** Returns the unfinished EtcdDefrags, and the snapshots that every defragmentation must wait for. */
 export const observedDefrags = (
-  { caches }: Pick<ControllerContext, 'caches'>,
+  { caches, isTakingBase }: Pick<ControllerContext, 'caches' | 'isTakingBase'>,
   cluster: ClusterName,
-): Pick<Observed, 'defrags' | 'snapshotting'> => {
+): Pick<Observed, 'defrags' | 'snapshotting' | 'takingBase'> => {
   const defrags = caches.defrags
     .byIndex(clusterKey(cluster))
     .filter(({ metadata, status = {} }) => metadata.deletionTimestamp === undefined && !isFinished(status))
@@ -32,5 +32,9 @@ export const observedDefrags = (
   const running = caches.snapshots
     .byIndex(clusterKey(cluster))
     .find(({ status }) => status?.phase === 'Started' && status.blockedSince === undefined);
-  return omitUndefined({ defrags: defrags.length === 0 ? undefined : defrags, snapshotting: running?.metadata.name });
+  return omitUndefined({
+    defrags: defrags.length === 0 ? undefined : defrags,
+    snapshotting: running?.metadata.name,
+    takingBase: isTakingBase?.(cluster) === true || undefined,
+  });
 };

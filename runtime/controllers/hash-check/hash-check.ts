@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { equalJson } from '../../../api/util/equal-json.ts';
+import { isBusy, isChanging } from '../../core/cluster/maintenance.ts';
 import type { HashVerdict, Observed } from '../../core/cluster/observed.ts';
 import { type ClusterState, classify } from '../../core/cluster/state.ts';
 import {
@@ -19,6 +20,7 @@ import { clusterKey, type HashCheck, type HashCheckContext } from '../context.ts
 import { isLeader, metricsURL } from '../observe/etcd-status.ts';
 import { containerRunKey } from './data-hashes.ts';
 import { createHashPermits } from './permits.ts';
+import { type Restarts, scanRestartedMember } from './restarts.ts';
 import {
   fetchCompactionHashes,
   type HashMethod,
@@ -46,6 +48,8 @@ const SLOW_SCAN_MS = 10_000;
 /** The delay before a round. It shows whether clients are writing, and lets a new compaction appear in the metrics. */
 const LEAD_MS = 8_000;
 const MAX_SCAN_ATTEMPTS = 3;
+/** If the other members have not restarted by then, an ordinary scan is due. */
+const AFTER_RESTART_MS = 600_000;
 /** A new process makes up for rounds that became due this recently, which its predecessor may not have finished. */
 const MAX_CATCH_UP_MS = 600_000;
 /** A cluster that has not been reconciled for this long was deleted or belongs to another process. */
@@ -85,6 +89,9 @@ type Tracked = {
   progress: Progress;
   /** The highest revision, and when it was first seen. */
   written: { readonly revision: bigint; readonly at: number };
+  readonly restarts: Restarts;
+  /** Set while restarted members disagree, which justifies a scan of any size. */
+  mustScan?: boolean;
   verdict?: HashVerdict;
   agreedAt?: number;
 };
@@ -135,7 +142,7 @@ const differingRevisions = ({ s, progress }: Scope): readonly bigint[] =>
 const scheduleScan = ({ s, tracked, progress, options, elapsed }: Scope, attempt = 1): void => {
   if (options.scanMs === 0 || attempt > MAX_SCAN_ATTEMPTS) return;
   // A new process cannot tell yet whether a large database is quiet.
-  const earliest = fitsIn(s, MAX_HASHED_BYTES) ? 0 : tracked.firstPolledAt + QUIET_MS;
+  const earliest = tracked.mustScan === true || fitsIn(s, MAX_HASHED_BYTES) ? 0 : tracked.firstPolledAt + QUIET_MS;
   const notBefore = Math.max(earliest, elapsed()) + LEAD_MS * attempt;
   progress.next = { method: 'scan', revision: lowestRevision(s), notBefore, attempt };
 };
@@ -209,7 +216,8 @@ const compareScans = async (scope: Scope, { revision }: Scheduled, signal: Abort
   const { s, tracked, elapsed } = scope;
   const isIdle = statuses(s).every((status) => status.revision === revision);
   const isQuiet = elapsed() - tracked.written.at >= QUIET_MS;
-  if (!fitsIn(s, isQuiet || disputedMembers(s).length > 0 ? MAX_SCANNED_BYTES : MAX_HASHED_BYTES)) return 'too_large';
+  const maxBytes = isQuiet || disputedMembers(s).length > 0 ? MAX_SCANNED_BYTES : MAX_HASHED_BYTES;
+  if (tracked.mustScan !== true && !fitsIn(s, maxBytes)) return 'too_large';
   // An idle cluster may be compacted at its current revision, for which only revision 0 bypasses the stored hash.
   const round = await scanHashes(listSources(scope, signal), isIdle ? 0n : lowestRevision(s), signal);
   signal.throwIfAborted();
@@ -241,6 +249,7 @@ const runRound = async (scope: Scope): Promise<void> => {
   if (result === 'suspected' && needsScan) scheduleScan(scope);
   else if (next?.method === 'scan' && mayRetry && ['suspected', 'incomparable', 'failed'].includes(result))
     scheduleScan(scope, next.attempt + 1);
+  if (method === 'scan' && progress.next === undefined && !signal.aborted) tracked.mustScan = false;
   options.onResult(method, result);
 };
 
@@ -265,9 +274,6 @@ const trackWrites = (tracked: Tracked, { members }: Observed): void => {
 /** Spares single members and clusters that are down, which stay due, from being classified twice per reconcile. */
 const severalRespond = ({ members }: Observed): boolean =>
   members.filter(({ pods }) => pods.some(({ etcd }) => etcd.known)).length > 1;
-
-const isBusy = ({ quorum, defrags = [] }: Observed): boolean =>
-  quorum?.status.operation !== undefined || defrags.some(({ status }) => status.phase === 'Running');
 
 export const createHashCheck = (
   elapsed: () => number,
@@ -301,6 +307,7 @@ export const createHashCheck = (
         polledAt: 0,
         written: { revision: 0n, at: elapsed() },
         progress: { containers: '' },
+        restarts: {},
       };
     }
     tracked.polledAt = elapsed();
@@ -316,6 +323,7 @@ export const createHashCheck = (
     const isDue =
       next === undefined ? observed.now >= Math.min(dueAt.compaction, dueAt.scan) : elapsed() >= next.notBefore;
     if (!isDue || running !== undefined || !severalRespond(observed)) return;
+    if (next?.method === 'scan' && isBusy(observed)) return;
     const scope = { ctx, s: classify(observed), tracked, progress, options, elapsed };
     if (!canCompareHashes(scope.s)) return;
     if (next === undefined && dueAt.scan <= dueAt.compaction) {
@@ -340,9 +348,22 @@ export const createHashCheck = (
       );
       trackContainers(tracked, observed);
       trackWrites(tracked, observed);
-      if (isBusy(observed)) tracked.progress.running?.controller.abort();
+      if (isChanging(observed)) tracked.progress.running?.controller.abort();
       else startIfDue(ctx, observed, tracked);
       return tracked.verdict;
+    },
+    scanRestarted: async (ctx, observed, signal) => {
+      const tracked = clusters.get(clusterKey({ namespace: observed.namespace, name: observed.cluster }));
+      const result = tracked && (await scanRestartedMember(ctx, observed, tracked.restarts, signal));
+      if (tracked === undefined || result === undefined) return;
+      if (result !== 'incomplete') onResult('scan', result);
+      if (result === 'agreed') tracked.agreedAt = observed.now;
+      if (result === 'suspected') tracked.mustScan = true;
+      tracked.dueAt.scan = {
+        agreed: nextDueTime(tracked.key, scanMs, observed.now),
+        incomplete: Math.min(tracked.dueAt.scan, observed.now + AFTER_RESTART_MS),
+        suspected: 0,
+      }[tracked.mustScan === true ? 'suspected' : result];
     },
     lastAgreed: () => {
       forgetStale();

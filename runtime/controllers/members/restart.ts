@@ -8,7 +8,7 @@ import type { Cause } from '../../core/report/status-input.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
-import { restartHash, templateHash } from '../template-hash.ts';
+import { fixedHash, restartHash, templateHash } from '../template-hash.ts';
 import {
   createIfAbsent,
   DELETION_REQUESTED,
@@ -35,6 +35,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     spec: joiningSpec(decision.clusterState, member),
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
+    fixedHash: fixedHash(member.spec),
     config: placement.config,
     // The member ID is recorded on a volume only once its member votes.
     isVoter: member.volumes.some(

@@ -1,7 +1,9 @@
 /** Defragments a member's database and disarms etcd alarms. */
+
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { callFirstAccepting, clientForPod, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
+import { divertBeforeBlocking } from './divert.ts';
 import { countRepair } from './repair-budget.ts';
 
 const MAX_DEFRAGMENTATION_MS = 600_000;
@@ -18,6 +20,7 @@ export const defragment = async (stepCtx: StepContext, step: StepOf<'Defragment'
   const client = clientForPod(stepCtx, step.pod);
   if (client === undefined) return DONE;
   await countRepair(stepCtx, step.repair);
+  await divertBeforeBlocking(stepCtx, step);
   return callFirstAccepting([client], () =>
     client.defragment({ signal: stepCtx.signal, deadlineMs: defragmentationTimeoutMs(step.inUse) }),
   );

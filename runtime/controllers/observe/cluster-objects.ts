@@ -2,7 +2,7 @@
 
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, canonicalID, LABELS, MEMBER_FINALIZER, parseOrdinal } from '../../../api/names.ts';
+import { ANNOTATIONS, canonicalID, LABELS, MEMBER_FINALIZER, parseOrdinal, ROLE_DIVERTED } from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
 import type {
   Observed,
@@ -19,7 +19,7 @@ import type { OwnArchive } from '../../core/store/sources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { originalOf } from '../origin.ts';
-import { restartHash, templateHash } from '../template-hash.ts';
+import { fixedHash, restartHash, templateHash } from '../template-hash.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
@@ -68,6 +68,7 @@ const observedMember = (
     status: status ?? {},
     templateHash: templateHash(spec),
     restartHash: restartHash(spec),
+    fixedHash: fixedHash(spec),
     pods,
     volumes,
   };
@@ -110,7 +111,9 @@ export const observedBudget = (
     deleting: isDeleting(ctx, pdb),
     controllerUID: controllerUID(pdb),
     minAvailable: typeof spec?.minAvailable === 'number' ? spec.minAvailable : undefined,
-    outdated: spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || spec?.selector?.matchExpressions === undefined,
+    outdated:
+      spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' ||
+      spec?.selector?.matchExpressions?.[0]?.values?.includes(ROLE_DIVERTED) !== true,
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
   };
   return { budget };

@@ -1,4 +1,5 @@
 /** Observes a member's Pod: its container, node and annotations, and the status of etcd in it. */
+
 import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import {
   ANNOTATIONS,
@@ -6,10 +7,12 @@ import {
   EVICTION_ANNOTATIONS,
   GATEWAY_TLS_VOLUME,
   LABELS,
+  ROLE_DIVERTED,
   ROLE_VOTER,
 } from '../../../api/names.ts';
 import { unknown } from '../../core/cluster/fact.ts';
 import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
+import { readResources } from '../../core/pods/pod-resources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
 import { probeMember } from './etcd-status.ts';
@@ -85,6 +88,7 @@ export const observedPod = async (
   const ip = status?.podIP;
   const config = metadata.annotations?.[ANNOTATIONS.config];
   const condition = (type: string) => status?.conditions?.find((one) => one.type === type);
+  const role = metadata.labels?.[LABELS.role];
   const node = pod.spec?.nodeName;
   const host = node === undefined ? undefined : await observeNodeByName(ctx, node, signal);
   const deleting = isDeleting(ctx, pod);
@@ -117,12 +121,15 @@ export const observedPod = async (
     scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
     createdAt: milliseconds(metadata.creationTimestamp) ?? ctx.clock.now(),
     controllerUID: controllerUID(pod),
-    voterRole: metadata.labels?.[LABELS.role] === ROLE_VOTER,
+    voterRole: role === ROLE_VOTER || role === ROLE_DIVERTED,
+    diverted: role === ROLE_DIVERTED || undefined,
     config,
     trust: readTrust(pod),
     certificates: metadata.annotations?.[ANNOTATIONS.certificates],
     templateHash: metadata.annotations?.[ANNOTATIONS.template],
     restartHash: metadata.annotations?.[ANNOTATIONS.restart],
+    fixedHash: metadata.annotations?.[ANNOTATIONS.fixed],
+    resources: readResources(pod),
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
     eviction: Object.fromEntries(
       [...Object.values(EVICTION_ANNOTATIONS), ANNOTATIONS.eviction].map((key) => [key, metadata.annotations?.[key]]),

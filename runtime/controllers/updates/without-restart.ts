@@ -1,18 +1,63 @@
 /** Executes the updates to a running cluster that need no member restart. */
-import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS } from '../../../api/names.ts';
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, CONTAINER } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
-import { isRejection, resources } from '../../ports/kube.ts';
+import { isKubeError, isRejection, KubeError, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
-import { DONE, type Outcome, patchPod, patchVolume, type StepContext, updateCache } from '../writes.ts';
+import {
+  DONE,
+  type Outcome,
+  patchPod,
+  patchQuorumStatus,
+  patchVolume,
+  type StepContext,
+  updateCache,
+} from '../writes.ts';
 
 export const writeMetadata = async (stepCtx: StepContext, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {
   await Promise.all([
     ...step.pods.map(({ labels, annotations, ...pod }) => patchPod(stepCtx, pod, { labels, annotations })),
     ...step.volumes.map(({ labels, annotations, ...volume }) => patchVolume(stepCtx, volume, { labels, annotations })),
   ]);
+  return DONE;
+};
+
+/** Matches no spec, so that the Pod is resized back if the edit is reverted. */
+const RESIZING = 'resizing';
+
+export const resizePod = async (stepCtx: StepContext, step: StepOf<'ResizePod'>): Promise<Outcome> => {
+  const { ctx, observed, signal } = stepCtx;
+  const { name, uid } = step.pod;
+  await patchPod(stepCtx, step.pod, {
+    annotations: {
+      [ANNOTATIONS.template]: RESIZING,
+      [ANNOTATIONS.restart]: RESIZING,
+      [ANNOTATIONS.resizeRequestedAt]: new Date(observed.now).toISOString(),
+    },
+  });
+  // A merge patch replaces the whole list.
+  const containers = ctx.caches.pods
+    .get(observed.namespace, name)
+    ?.spec?.containers.map((one) => (one.name === CONTAINER ? { ...one, resources: step.resources } : one));
+  if (containers === undefined) return DONE;
+  const resized = await ctx.kube
+    .mergePatch<Pod>(
+      { resource: resources.pods, namespace: observed.namespace, name },
+      { metadata: { uid }, spec: { containers } },
+      { subresource: 'resize', signal, fieldManager: FIELD_MANAGER },
+    )
+    .catch((error: unknown) => {
+      // Kubernetes 1.31 can report a Pod's resources without having this subresource, which is not a stale read.
+      throw isKubeError(error, 'NotFound', 'NotServed') ? new KubeError('Forbidden', error.message) : error;
+    });
+  updateCache(ctx.caches.pods, resized);
+  return DONE;
+};
+
+export const recordGrowth = async (stepCtx: StepContext, { growth }: StepOf<'RecordGrowth'>): Promise<Outcome> => {
+  await patchQuorumStatus(stepCtx, { growth });
   return DONE;
 };
 

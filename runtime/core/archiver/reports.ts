@@ -74,10 +74,11 @@ const orUndefined =
   };
 
 export const readArchiverReport: Reader<ArchiverReport | undefined> = orUndefined((value) => {
-  const { clusterID, problems, archive } = fields(value);
+  const { clusterID, problems, takingBase, archive } = fields(value);
   return {
     clusterID: text(clusterID),
     problems: list(problems, readProblem),
+    ...(takingBase === true ? { takingBase } : {}),
     ...omitUndefined({ archive: optional(archive, readArchive) }),
   };
 });

@@ -65,3 +65,11 @@ export const historyWarning = ({ observed: { history }, occupied, quorum }: Clus
       : `wait for etcd's next automatic compaction, or lower spec.options.autoCompactionRetention from ${retention}`;
   return `the database uses more than half of its limit of ${formatBytes(limit)}, and grows with old revisions that nothing compacts: ${remedy}`;
 };
+
+/** The part of the database that is reported as uncompacted history. After a restart, any part may be. */
+export const uncompactedBytes = (s: ClusterState): bigint => {
+  if (historyWarning(s) === undefined) return 0n;
+  const { history } = s.observed;
+  const limit = s.occupied.map(halfUsedLimit).find((one) => one !== undefined) ?? 0n;
+  return history !== undefined && isGrowing(history, limit) ? history.bytes : limit;
+};

@@ -4,6 +4,7 @@
  * sorted, so that equal states produce equal values.
  */
 
+import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import type { EtcdDefragSpec, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdMemberSpec, EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
@@ -17,6 +18,7 @@ import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { OwnArchive } from '../store/sources.ts';
 import type { Fact, Instant } from './fact.ts';
+import type { Latencies } from './latency.ts';
 import type { CertificateRole, ObservedCertificate, Trust } from './trust.ts';
 
 export type HistorySample = {
@@ -117,6 +119,15 @@ export type ObservedSearchPod = ObservedSeed & {
 
 export type WrittenEntries = { readonly written: number; readonly lastAt: Instant };
 
+export type ObservedResources = {
+  readonly requested: ResourceRequirements;
+  readonly actual: ResourceRequirements;
+  /** When the controller asked for a resize that it has not seen finish. */
+  readonly requestedAt?: Instant | undefined;
+  /** Whether the kubelet has refused that for good. */
+  readonly isInfeasible: boolean;
+};
+
 export type ObservedPod = {
   readonly name: string;
   readonly uid: string;
@@ -137,7 +148,10 @@ export type ObservedPod = {
   readonly scheduledAt?: Instant | undefined;
   readonly createdAt: Instant;
   readonly controllerUID: string | undefined;
+  /** Whether it was labelled as a verified voter. */
   readonly voterRole: boolean;
+  /** Set if the client Service leaves this voter out for now. */
+  readonly diverted?: true | undefined;
   /** The annotation that holds the configuration for etcd's next start. */
   readonly config: string | undefined;
   /** The CAs that its etcd trusts, which are fixed when the Pod is created. */
@@ -151,6 +165,10 @@ export type ObservedPod = {
   readonly templateHash: string | undefined;
   /** Hash of the template fields that require a new Pod. Absent on Pods created by older operator versions. */
   readonly restartHash: string | undefined;
+  /** The same without etcd's CPU and memory. */
+  readonly fixedHash?: string | undefined;
+  /** etcd's resources. Absent unless the kubelet reports them, which it does only if it can resize Pods. */
+  readonly resources?: ObservedResources | undefined;
   /** The labels and annotations last copied from the template. Absent on Pods created by older operator versions. */
   readonly metadata: string | undefined;
   /** Its annotations for node autoscalers and the controller's record of them. Absent in simulations. */
@@ -276,6 +294,8 @@ export type ObservedMember = {
   readonly templateHash: string;
   /** SHA-256 of the template fields that require a new Pod. */
   readonly restartHash: string;
+  /** The same without etcd's CPU and memory. */
+  readonly fixedHash?: string;
   readonly pods: readonly ObservedPod[];
   readonly volumes: readonly ObservedVolume[];
 };
@@ -303,7 +323,7 @@ export type ObservedBudget = {
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
   readonly minAvailable: number | undefined;
-  /** Whether it allows evicting unready or unverified voters without quorum, as those of earlier releases do. */
+  /** Whether it is from an earlier release, and leaves some voters unprotected. */
   readonly outdated?: boolean;
   /** The labels and annotations last copied from the EtcdCluster to the PodDisruptionBudget. */
   readonly metadata: string | undefined;
@@ -541,6 +561,8 @@ export type Observed = {
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   /** Absent until this process has taken a sample. */
   readonly history?: History | undefined;
+  /** Absent if slow members are ignored. */
+  readonly latencies?: Latencies | undefined;
   /** The last periodic comparison in which this process found agreement or confirmed a difference. */
   readonly hashVerdict?: HashVerdict | undefined;
   readonly timeouts?: Timeouts | undefined;
@@ -550,6 +572,8 @@ export type Observed = {
   readonly defrags?: readonly ObservedDefrag[] | undefined;
   /** The EtcdSnapshot that is in progress. */
   readonly snapshotting?: string | undefined;
+  /** Set while the archiver takes a base snapshot. */
+  readonly takingBase?: true | undefined;
   /** The controller's own image, from which seed Pods run the agent. Absent if it is unknown. */
   readonly agentImage?: string | undefined;
 };

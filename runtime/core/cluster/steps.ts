@@ -4,6 +4,7 @@
  * are recorded before any object is created with them.
  */
 
+import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
@@ -193,6 +194,8 @@ export type Step =
     }
   /** Removes Pods from the client Service because their identity is not verified for this container start. */
   | { readonly do: 'CloseToClients'; readonly why: string; readonly pods: readonly ObjectName[] }
+  /** Takes verified voters out of the client Service, or puts them back. Idempotent. */
+  | { readonly do: 'DivertClients'; readonly pods: readonly ObjectName[]; readonly away: boolean }
   /** Removes an old member's Pod from the client Service before the member leaves, or adds it back if it stays. */
   | { readonly do: 'LabelOldMember'; readonly pod: string; readonly uid?: string; readonly leaves: boolean }
   /** Scales down the StatefulSet of a takeover and deletes the Pods beyond that size, whose members have left. */
@@ -297,6 +300,15 @@ export type Step =
       readonly pods: readonly (ObjectName & MetadataPatch)[];
       readonly volumes: readonly (ObjectName & MetadataPatch)[];
     }
+  /** Marks the Pod as outdated whatever the spec says later, and then requests other resources for its etcd. */
+  | {
+      readonly do: 'ResizePod';
+      readonly member: string;
+      readonly pod: ObjectName;
+      readonly resources: ResourceRequirements;
+    }
+  /** One status write. The function renders the members with it. */
+  | { readonly do: 'RecordGrowth'; readonly growth: NonNullable<EtcdQuorumStatus['growth']>; readonly why: string }
   /** Returns the free pages of one member's database to the file system. The member does not respond meanwhile. */
   | {
       readonly do: 'Defragment';

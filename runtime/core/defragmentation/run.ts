@@ -6,6 +6,7 @@
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
+import { handOver, ongoingWork } from '../cluster/maintenance.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
@@ -13,7 +14,6 @@ import type { Step } from '../cluster/steps.ts';
 import { type Measured, measureVoters } from '../repair/space.ts';
 import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
 import { exceedsThreshold } from './threshold.ts';
-import { blockingOperation } from './waiting.ts';
 
 /** The EtcdDefrag to execute: the running one, or else the oldest. */
 export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag | undefined =>
@@ -72,30 +72,24 @@ const defragmentMember = (
   });
   const target = all.find(({ name }) => name === member.name);
   if (target === undefined) return record(skipped(member, now, 'MemberGone'));
-  const { id, pod, space } = target;
+  const { pod, space } = target;
   // Only defragmentation shrinks the database file, so the controller must have crashed before recording it.
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
-  const successor = all.find((other) => other.id !== id)?.id;
-  if (id === s.leaderID && successor !== undefined) {
-    return {
-      do: 'MoveLeader',
-      from: id,
-      to: successor,
-      why: `${member.name} is about to be defragmented and will not respond during that time`,
-    };
-  }
-  return {
-    do: 'DefragmentAsked',
-    defrag,
-    target: member.name,
-    pod,
-    inUse: space.inUse,
-    why: `requested by EtcdDefrag ${defrag.name}, and ${formatBytes(space.size - space.inUse)} of its ${formatBytes(space.size)} database file are free`,
-  };
+  const why = `${member.name} is about to be defragmented and will not respond during that time`;
+  return (
+    handOver(s, target, all, why) ?? {
+      do: 'DefragmentAsked',
+      defrag,
+      target: member.name,
+      pod,
+      inUse: space.inUse,
+      why: `requested by EtcdDefrag ${defrag.name}, and ${formatBytes(space.size - space.inUse)} of its ${formatBytes(space.size)} database file are free`,
+    }
+  );
 };
 
 const hasToWait = (s: Listed): boolean =>
-  blockingOperation(s.quorum.status, s.observed.snapshotting) !== undefined ||
+  ongoingWork(s.quorum.status, s.observed) !== undefined ||
   // The members' data differs, and the corrupt member will be replaced.
   activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 

@@ -1,8 +1,10 @@
 /** Reports why an EtcdDefrag has not started, fails one that takes too long, and computes when one expires. */
+
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
+import { ongoingWork, type Transfers } from '../cluster/maintenance.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { failed, isInProgress, statusWith } from './progress.ts';
@@ -13,7 +15,7 @@ import { failed, isInProgress, statusWith } from './progress.ts';
  */
 export const MAX_RUN_MS = 7_200_000;
 
-export type DefragObserved = {
+export type DefragObserved = Transfers & {
   readonly now: Instant;
   readonly defrag: ObservedDefrag;
   /** Set if a backup tool has recreated this EtcdDefrag. */
@@ -21,26 +23,12 @@ export type DefragObserved = {
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
   /** Another EtcdDefrag of this cluster that runs first, if any. */
   readonly first: string | undefined;
-  /** The EtcdSnapshot that is currently being taken of this cluster. */
-  readonly snapshotting: string | undefined;
 };
 
 export const isFinished = ({ phase }: Pick<EtcdDefragStatus, 'phase'>): boolean =>
   phase === 'Complete' || phase === 'Failed';
 
-/** What has to finish before a defragmentation can continue. */
-export const blockingOperation = (
-  { operation, restoring }: Pick<EtcdQuorumStatus, 'operation' | 'restoring'>,
-  snapshotting: string | undefined,
-): string | undefined => {
-  // A defragmentation ends by closing the database, where etcd would block all clients until the snapshot finishes.
-  if (snapshotting !== undefined) return `EtcdSnapshot ${snapshotting}`;
-  if (operation !== undefined) return `${operation.kind} of ${operation.target ?? 'a member'}`;
-  // A restore replaces these databases with compact ones anyway.
-  return restoring === undefined ? undefined : `EtcdRestore ${restoring.restore}`;
-};
-
-const findBlocker = ({ quorum, first, snapshotting }: DefragObserved): { reason: Reason; message: string } => {
+const findBlocker = ({ quorum, first, ...transfers }: DefragObserved): { reason: Reason; message: string } => {
   const waits = (message: string): { reason: Reason; message: string } => ({ reason: 'DefragWaiting', message });
   if (quorum === undefined)
     return { reason: 'ClusterNotFound', message: 'the EtcdCluster does not exist in this namespace' };
@@ -53,7 +41,7 @@ const findBlocker = ({ quorum, first, snapshotting }: DefragObserved): { reason:
       message: 'the cluster is paused: increase replicas to start the defragmentation',
     };
   }
-  const other = first === undefined ? blockingOperation(status, snapshotting) : `EtcdDefrag ${first}`;
+  const other = first === undefined ? ongoingWork(status, transfers) : `EtcdDefrag ${first}`;
   return waits(
     other === undefined
       ? 'it will start when all members are serving and no other change is in progress: see the EtcdCluster'

@@ -16,6 +16,8 @@ export const restartedPods = (step: Step): readonly ObjectName[] => {
     case 'Configure':
     case 'OpenToClients':
     case 'CloseToClients':
+    case 'DivertClients':
+    case 'ResizePod':
     case 'LabelOldMember':
     case 'WriteMetadata':
     case 'Defragment':

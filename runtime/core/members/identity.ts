@@ -10,10 +10,11 @@ import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { hasWrongData } from '../hash-check/hash-verdicts.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
-import { coldStartConfig, isLocked, lockConfigText, nextConfig } from '../pods/member-config.ts';
+import { isLocked, lockConfigText, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
+import { skipsInitialCheck } from './restart.ts';
 
 /** A restore or recovery has taken the members out of service on purpose. */
 const unlessReplacingData: Rule['whileSuspended'] = (step, s) => (isReplacingData(s.quorum?.status) ? undefined : step);
@@ -139,8 +140,9 @@ export const adoptRecords: Rule = {
 export const pendingConfig = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
   const { pod, incarnation, member, entry } = slot;
   if (pod === undefined || pod.deleting || incarnation === undefined) return undefined;
-  // After a full outage, a Pod gets a one-off configuration, which must not be replaced before etcd has read it.
-  if (!entry.known && pod.container.state !== 'running' && pod.config === coldStartConfig(s, slot, incarnation)?.text)
+  // A one-off configuration must not be replaced before etcd has read it.
+  const isUnread = entry.known ? pod.container.id === undefined : pod.container.state !== 'running';
+  if (isUnread && skipsInitialCheck(s, slot) && pod.config === uncheckedConfig(s, slot, incarnation)?.text)
     return undefined;
   const upToDate = !isOutdated(slot) && optionProblems(member.spec.options ?? {}).length === 0;
   const next = upToDate ? nextConfig(s, slot, incarnation)?.text : undefined;

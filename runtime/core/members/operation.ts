@@ -1,6 +1,7 @@
 /** Drives the membership change that is recorded in the EtcdQuorum until it completes or is abandoned. */
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
+import { chooseLeader } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -213,10 +214,10 @@ const continueRemoval = (
     }
     if (entry.id === s.leaderID) {
       // The stand-in comes last, because it leaves soon.
+      const others = [...withoutStandIn(s).occupied, ...s.occupied].filter(({ memberID }) => memberID !== entry.id);
       const successor =
-        [...withoutStandIn(s).occupied, ...s.occupied].find(
-          (other) => other.memberID !== entry.id && isHealthyVoter(other),
-        )?.memberID ?? listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
+        chooseLeader(s, others)?.memberID ??
+        listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
       if (successor !== undefined) return { do: 'MoveLeader', from: entry.id, to: successor };
     }
     return { do: 'RemoveMember', target, memberID: entry.id };

@@ -2,9 +2,10 @@
 
 import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Bootstrapped } from '../cluster/state.ts';
+import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { Placement } from '../cluster/steps.ts';
-import { coldStartConfig, nextConfig } from '../pods/member-config.ts';
+import { hasLargeDatabase } from '../hash-check/restart-scans.ts';
+import { type MemberConfig, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
 import { copiedFrom } from './copied-volumes.ts';
@@ -51,6 +52,16 @@ export const pause: Rule<Bootstrapped> = {
 };
 
 /**
+ * Whether a new Pod starts without etcd's initial corruption check. After a full outage no peer is serving, and members
+ * that start together would only wait for each other. With a large database, the peers would stop to answer it.
+ */
+export const skipsInitialCheck = (s: ClusterState, { volume }: Slot): boolean =>
+  !s.observed.membership.known || (volume?.memberID !== undefined && hasLargeDatabase(s));
+
+const startConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
+  (skipsInitialCheck(s, slot) ? uncheckedConfig : nextConfig)(s, slot, incarnation);
+
+/**
  * Recreates missing Pods on intact volumes. This must work without a quorum, because it is the only way to regain one
  * after a full outage.
  */
@@ -82,7 +93,7 @@ export const recreatePods: Rule<Bootstrapped> = {
       if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
         return [];
       if (isRefused(slot) || copiedFrom(s, slot) !== undefined || checkMemberSpecs([slot]) !== undefined) return [];
-      const config = (s.observed.membership.known ? nextConfig : coldStartConfig)(s, slot, incarnation);
+      const config = startConfig(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
     if (placements.length === 0) return undefined;

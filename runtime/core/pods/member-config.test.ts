@@ -4,13 +4,13 @@ import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import {
   bootstrapConfig,
-  coldStartConfig,
   isLocked,
   joiningConfig,
   lockConfigText,
   type MemberConfig,
   nextConfig,
   restartConfig,
+  uncheckedConfig,
 } from './member-config.ts';
 
 const setup = (notation: string, ordinal = 0): { s: ClusterState; slot: Slot; token: string } => {
@@ -87,8 +87,8 @@ describe('the configuration of a later start', () => {
   it('omits the corruption check when there is no quorum to compare with', () => {
     const { s, slot, token } = setup(running);
     assert.equal(setting(restartConfig(s, slot, token), 'feature-gates'), 'InitialCorruptCheck=true');
-    assert.equal(setting(coldStartConfig(s, slot, token), 'feature-gates'), undefined);
-    assert.ok(isLocked(coldStartConfig(s, slot, token)?.text ?? ''));
+    assert.equal(setting(uncheckedConfig(s, slot, token), 'feature-gates'), undefined);
+    assert.ok(isLocked(uncheckedConfig(s, slot, token)?.text ?? ''));
   });
 });
 

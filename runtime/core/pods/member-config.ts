@@ -135,11 +135,8 @@ export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string
 export const restartConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => lockedConfig(baseConfig(s, slot, incarnation, minor)));
 
-/**
- * The configuration for a start after a full outage: locked, and without the initial corruption check, because no peer
- * is serving and members that start together would only wait for each other. Later starts get the check again.
- */
-export const coldStartConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
+/** The same without the initial corruption check, for the first start in a new Pod. Later starts get it again. */
+export const uncheckedConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => ({
     ...lockedConfig(baseConfig(s, slot, incarnation, minor)),
     initialCorruptCheck: false,

@@ -30,6 +30,7 @@ export type Incarnation = {
   readonly spec: EtcdMemberSpec;
   readonly templateHash: string;
   readonly restartHash: string;
+  readonly fixedHash?: string;
   readonly token: string;
   readonly config: string;
   /** Whether the Pod restarts a voter, which needs protection from evictions before it can be verified. */
@@ -87,6 +88,7 @@ export const memberPod = (of: Incarnation): Pod => {
         ...omitUndefined({ [ANNOTATIONS.unchecked]: of.trust?.unchecked }),
         [ANNOTATIONS.template]: of.templateHash,
         [ANNOTATIONS.restart]: of.restartHash,
+        ...omitUndefined({ [ANNOTATIONS.fixed]: of.fixedHash }),
         [ANNOTATIONS.metadata]: metadataRecord(metadata),
       },
       ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),

@@ -3,7 +3,9 @@
  * the wrong one, so the controller compares the hashes of all voters itself. A member is replaced only if a majority
  * has identical data and its own differs. The periodic comparison leads to the same repair without an alarm.
  */
+
 import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
+import { chooseLeader } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Replacement, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -71,7 +73,10 @@ const isolate = (s: ClusterState, wrong: readonly Slot[]): Step | undefined => {
   const leader = wrong.find((slot) => isLeader(s, slot));
   if (leader?.memberID === undefined) return undefined;
   const why = `the data of ${leader.member.name} differs from the other members'`;
-  const to = s.occupied.find((slot) => isHealthyVoter(slot) && !wrong.includes(slot))?.memberID;
+  const to = chooseLeader(
+    s,
+    s.occupied.filter((slot) => !wrong.includes(slot)),
+  )?.memberID;
   return to === undefined
     ? wait('DataDiffers', `${why}, but no healthy member can take over as leader`, RETRY_MS)
     : { do: 'MoveLeader', from: leader.memberID, to, why };

@@ -8,6 +8,7 @@
 import { formatBytes } from '../../../api/util/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import { activeAlarms, hasHeadroom, isFragmented, reportedSpace, type Space, spaceOf } from '../cluster/alarms.ts';
+import { handOver } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
@@ -75,20 +76,25 @@ const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefin
   if (full.some(({ space }) => !isFragmented(space))) return undefined;
   const [next] = full;
   if (next === undefined) return disarm(s, all);
-  const { name, id, pod, slot, space } = next;
+  // etcd would block reads as well until the snapshot has been read to its end. spaceExhausted reports the wait. The
+  // archiver gives its base snapshot up by itself.
+  return s.observed.snapshotting === undefined ? defragmentForSpace(s, next, all) : undefined;
+};
+
+/** The next step towards defragmenting this member, if its repair budget allows that. */
+export const defragmentForSpace = (s: ClusterState, target: Measured, all: readonly Measured[]): Step | undefined => {
+  const { name, pod, slot, space } = target;
   if (mayRepair(s, slot, 'SpaceFragmented').may !== 'begin') return undefined;
-  // etcd would block reads as well until the snapshot has been read to its end. spaceExhausted reports the wait.
-  if (s.observed.snapshotting !== undefined) return undefined;
-  const successor = all.find((other) => other.id !== id)?.id;
-  if (id === s.leaderID && successor !== undefined) return { do: 'MoveLeader', from: id, to: successor };
-  return {
-    do: 'Defragment',
-    target: name,
-    pod,
-    inUse: space.inUse,
-    why: `its database file has grown to ${formatBytes(space.size)} with a quota of ${formatBytes(space.quota)}, but only ${formatBytes(space.inUse)} are in use`,
-    repair: { member: slot.member.name, cause: 'SpaceFragmented' },
-  };
+  return (
+    handOver(s, target, all) ?? {
+      do: 'Defragment',
+      target: name,
+      pod,
+      inUse: space.inUse,
+      why: `its database file has grown to ${formatBytes(space.size)} with a quota of ${formatBytes(space.quota)}, but only ${formatBytes(space.inUse)} are in use`,
+      repair: { member: slot.member.name, cause: 'SpaceFragmented' },
+    }
+  );
 };
 
 const spaceAlarms = (s: ClusterState): readonly EtcdAlarm[] =>

@@ -21,6 +21,7 @@ import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { currentSeeding } from '../cluster/seeding-view.ts';
+import { currentSlowness, describeSlowness } from '../cluster/slow-members.ts';
 import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
 import { currentDifference, describeDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
@@ -31,6 +32,7 @@ import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { isAdopted, isPaused } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
+import { lowMemoryWarning } from './memory.ts';
 import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned.ts';
 
 /** Grace period for the scheduler and provisioner, during which a Pod without a node or volume is not a problem. */
@@ -393,6 +395,14 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (alarmed !== undefined)
     return notGrown === undefined ? alarmed : { ...alarmed, message: `${alarmed.message}; ${notGrown}` };
   if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
+  // A member whose disk hangs is not ready.
+  const slow = pod !== undefined && !pod.deleting && isVerifiedStart(pod) ? describeSlowness(s, slot) : undefined;
+  if (slow !== undefined && (slot.serving || nodeLoss(s, slot) === undefined)) {
+    const diverted = pod?.diverted === true ? '; it gets no new clients from the client Service' : '';
+    return report('Voter', 'MemberSlow', `${slow}${diverted}`, true);
+  }
+  const low = slot.serving ? lowMemoryWarning(slot) : undefined;
+  if (low !== undefined) return report('Voter', 'MemoryLow', low.message, low.isLimit);
   if (slot.serving) return report('Voter', 'Serving', 'serving clients');
   const joined =
     member.status.phase === 'Voter' || member.status.phase === 'Restarting' || slot.volume?.memberID !== undefined;
@@ -413,6 +423,7 @@ const PROBLEM_REASONS = new Set<string>([
   'OtherContainerFails',
   'NodeLost',
   'NotAnswering',
+  'MemberSlow',
   'TLSHandshakeFailed',
   'OptionsRefused',
   'OutOfMemory',
@@ -487,6 +498,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     version: isOccupied ? version : undefined,
     readyDetails: reported.details,
     dataDifference,
+    slowness: currentSlowness(s, slot),
     bootstrapSource,
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {

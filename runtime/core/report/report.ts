@@ -88,6 +88,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       pastChanges: before.pastChanges,
       surge: before.surge,
       rebalancing: before.rebalancing,
+      growth: before.growth,
     }),
     // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
     ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),

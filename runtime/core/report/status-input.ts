@@ -95,6 +95,9 @@ const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<Statu
   );
 };
 
+/** A member that is only slow must not provide the reason while another one is down. */
+const urgency = ({ report }: MemberProblem): number => Number(!['MemberSlow', 'MemoryLow'].includes(report.reason));
+
 export const buildStatusInput = (
   decision: Decision,
   { spec, status }: ObservedQuorum,
@@ -112,7 +115,7 @@ export const buildStatusInput = (
     voters: membership.known
       ? membership.value.members.filter(({ isLearner }) => !isLearner).length
       : (status.voters?.length ?? spec.replicas) + statefulSetMembers(s).length,
-    problems: reports.filter(({ report }) => report.isProblem),
+    problems: reports.filter(({ report }) => report.isProblem).toSorted((a, b) => urgency(b) - urgency(a)),
     unscheduled: reports.filter(({ report }) => !report.isProblem && report.reason === 'Unschedulable'),
   };
   return { ...input, phase: determinePhase(input) };

@@ -61,6 +61,27 @@ export const closeToClients: EventBuilder<'CloseToClients'> = (step) => ({
   message: `closing these Pods to clients: ${step.pods.map(({ name }) => name).join(', ')} (${step.why})`,
 });
 
+export const divertClients: EventBuilder<'DivertClients'> = ({ pods, away }) =>
+  away
+    ? {
+        type: 'Normal',
+        reason: 'MemberSlow',
+        message: `taking these slow Pods out of the client Service: ${pods.map(({ name }) => name).join(', ')}`,
+      }
+    : undefined;
+
+export const resizePod: EventBuilder<'ResizePod'> = ({ member }) => ({
+  type: 'Normal',
+  reason: 'RollingOut',
+  message: `changing the CPU and memory of ${member} without a restart`,
+});
+
+export const recordGrowth: EventBuilder<'RecordGrowth'> = ({ why }) => ({
+  type: 'Normal',
+  reason: 'VolumeGrowing',
+  message: why,
+});
+
 export const stopWrongData: EventBuilder<'StopWrongData'> = (step) => ({
   type: 'Warning',
   reason: step.reason,

@@ -67,6 +67,7 @@ export type ArchiverProblem = {
 export type ArchiverReport = {
   readonly clusterID: string;
   readonly problems: readonly ArchiverProblem[];
+  readonly takingBase?: true;
   /** Absent until the archiver has listed the store. */
   readonly archive?: {
     /** Absent if nothing has been stored yet. */

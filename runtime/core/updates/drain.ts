@@ -1,23 +1,24 @@
 /** Transfers leadership away from a node that is being drained, before the leader's Pod is evicted. */
 
+import { mustNotLead } from '../cluster/maintenance.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import { isOutdated } from '../pods/outdated.ts';
 
-/** Whether the member is serving and not about to be stopped. */
-export const canLead = (slot: Slot): boolean =>
+/** Whether the member is serving, not slow and not about to be stopped. */
+export const canLead = (s: ClusterState, slot: Slot): boolean =>
   slot.serving &&
   isHealthyVoter(slot) &&
   slot.pod?.host?.is === 'ready' &&
-  !isCordoned(slot) &&
+  !mustNotLead(s, slot) &&
   !slot.member.deleting &&
   slot.volume?.deleting !== true;
 
 /**
  * The member that is likely to stay up longest: its node is not being drained and no rollout is about to restart it.
  */
-const successor = (s: ClusterState): Slot | undefined => {
-  const able = s.occupied.filter((slot) => !isLeader(s, slot) && canLead(slot));
+export const successor = (s: ClusterState): Slot | undefined => {
+  const able = s.occupied.filter((slot) => !isLeader(s, slot) && canLead(s, slot));
   return able.find((slot) => !isOutdated(slot)) ?? able[0];
 };
 

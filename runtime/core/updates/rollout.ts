@@ -3,6 +3,7 @@
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -41,10 +42,17 @@ export const metadataToWrite = (s: ClusterState): Step | undefined => {
     const { pod, member } = slot;
     const { metadata } = member.spec.template;
     if (pod === undefined || pod.deleting || isOutdated(slot)) return [];
-    const hasCurrentHashes = pod.templateHash === member.templateHash && pod.restartHash === member.restartHash;
+    const hasCurrentHashes =
+      pod.templateHash === member.templateHash &&
+      pod.restartHash === member.restartHash &&
+      pod.fixedHash === member.fixedHash;
     if (hasCurrentHashes && !changes(pod.metadata, metadata)) return [];
     const { labels, annotations } = metadataPatch(pod.metadata, metadata);
-    const hashes = { [ANNOTATIONS.template]: member.templateHash, [ANNOTATIONS.restart]: member.restartHash };
+    const hashes = {
+      [ANNOTATIONS.template]: member.templateHash,
+      [ANNOTATIONS.restart]: member.restartHash,
+      ...omitUndefined({ [ANNOTATIONS.fixed]: member.fixedHash }),
+    };
     return [{ name: pod.name, uid: pod.uid, labels, annotations: { ...annotations, ...hashes } }];
   });
   const volumes = s.occupied.flatMap(({ volume, member, serving }) => {

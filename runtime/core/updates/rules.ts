@@ -1,8 +1,9 @@
 /** The rules that apply spec changes to members. */
 
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
+import { mustNotLead } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { type Bootstrapped, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
+import { type Bootstrapped, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { moveMember, reportNoRoom } from '../members/stand-in.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
@@ -31,8 +32,7 @@ export const writeMetadata: Rule<Listed> = { whileSuspended: 'skip', evaluate: m
  * remains the leader meanwhile, after which watches that require a leader are cancelled.
  */
 const transferLeadership = (s: Listed, slot: Slot, restarts: ObjectName): Step | undefined => {
-  // moveLeaderOffNode would take leadership back from a member on a cordoned node.
-  const next = s.occupied.find((other) => other !== slot && other.serving && !isCordoned(other));
+  const next = s.occupied.find((other) => other !== slot && other.serving && !mustNotLead(s, other));
   if (!isLeader(s, slot) || slot.memberID === undefined || next?.memberID === undefined) return undefined;
   const why = `${slot.member.name} is about to restart, so leadership moves to ${next.member.name}`;
   return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why, restarts };

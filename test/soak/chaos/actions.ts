@@ -1,4 +1,5 @@
 /** Implements each fault and change. An action first selects its target without side effects, and is then injected. */
+
 import { rm } from 'node:fs/promises';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/names.ts';
@@ -11,6 +12,7 @@ import { type NodeName, nodeNames } from '../../cluster/layout.ts';
 import { bootNode } from '../../cluster/node.ts';
 import { getCluster } from '../../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../../e2e/eventually.ts';
+import { delayFsync, HUNG_MS } from '../../e2e/slow-disk.ts';
 import { breakDatabase, killAfter, processOf, volumeUsedBy } from '../../e2e/volume.ts';
 import type { Clients } from './clients.ts';
 import { findDataRisk } from './data-guard.ts';
@@ -91,7 +93,20 @@ const memberFaults = ({ ns }: Subject, sampler: Sampler) => {
       const { data } = await volumeUsedBy(ns, pod);
       await killAfter(pod.metadata, () => change(data));
     });
+  const delayDisk =
+    (delayMs: number): Prepare =>
+    async (action) => {
+      const target = pickMember(action);
+      const pid = await processOf({ name: target.pod });
+      let heal = async (): Promise<void> => {};
+      const inject = async (): Promise<void> => {
+        heal = await delayFsync(pid, delayMs);
+      };
+      return { ...target, locks: [target.pod], inject, undo: () => heal() };
+    };
   return {
+    'slow-disk': delayDisk(200),
+    'hang-disk': delayDisk(HUNG_MS),
     'delete-pod': deletePod(),
     'force-delete-pod': deletePod(0),
     'kill-etcd': async (action) => {

@@ -57,6 +57,8 @@ const keepsDown = (fault: ActionRecord, member: LastSeen, at: number): boolean =
     drain: isOnNode && isRecent && member.stopping === 'evicted',
     'kill-etcd': isTarget && hasNotReturned,
     'freeze-etcd': isTarget && hasNotReturned,
+    'slow-disk': isTarget && hasNotReturned,
+    'hang-disk': isTarget && hasNotReturned,
     'delete-pod': fault.uid === member.uid && isRecent,
     'force-delete-pod': fault.uid === member.uid && isRecent,
     'wipe-volume': isTarget,

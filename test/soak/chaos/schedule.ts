@@ -6,6 +6,8 @@ export const FAULTS = [
   'force-delete-pod',
   'kill-etcd',
   'freeze-etcd',
+  'slow-disk',
+  'hang-disk',
   'delete-member',
   'delete-volume',
   'wipe-volume',

@@ -1,0 +1,34 @@
+/** Takes members out of the client Service for a while. They keep voting, and their open connections stay. */
+import { LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
+import { canDivert } from '../../core/cluster/maintenance.ts';
+import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
+import { sleep } from '../../ports/clock.ts';
+import { MAX_HASHED_BYTES } from '../../ports/etcd.ts';
+import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
+
+/** The time for the EndpointSlice controller and kube-proxy, which syncs at most once a second. */
+const PROPAGATION_MS = 1_500;
+
+const setDiverted = (stepCtx: StepContext, pod: ObjectName, away: boolean): Promise<void> =>
+  patchPod(stepCtx, pod, { labels: { [LABELS.role]: away ? ROLE_DIVERTED : ROLE_VOTER } });
+
+export const divertClients = async (
+  stepCtx: StepContext,
+  { pods, away }: StepOf<'DivertClients'>,
+): Promise<Outcome> => {
+  await Promise.all(pods.map((pod) => setDiverted(stepCtx, pod, away)));
+  return DONE;
+};
+
+/**
+ * Prepares a member that is about to block while it reads `inUse` bytes. The rule returnToClients undoes this in the next
+ * reconcile, by when the member has finished or is no longer ready.
+ */
+export const divertBeforeBlocking = async (
+  stepCtx: StepContext,
+  { pod, inUse }: { readonly pod: ObjectName; readonly inUse: bigint },
+): Promise<void> => {
+  if (inUse <= MAX_HASHED_BYTES || !canDivert(stepCtx.decision.clusterState, pod.uid)) return;
+  await setDiverted(stepCtx, pod, true);
+  await sleep(stepCtx.ctx.clock, PROPAGATION_MS, stepCtx.signal);
+};

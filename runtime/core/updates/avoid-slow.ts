@@ -1,0 +1,42 @@
+/** Keeps leadership and new clients away from slow members. */
+import { named, type Rule } from '../cluster/rule.ts';
+import { isAvoided } from '../cluster/slow-members.ts';
+import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
+import { successor } from './drain.ts';
+
+/** The slow members, as long as all others serve and have a quorum without them. */
+const dispensable = (s: ClusterState): readonly Slot[] => {
+  const slow = s.occupied.filter((slot) => isAvoided(s, slot));
+  const others = s.occupied.filter((slot) => !slow.includes(slot));
+  return others.length >= majority(s.occupied.length) && others.every(({ serving }) => serving) ? slow : [];
+};
+
+/** Also cleans up after a controller that stopped in the middle of a defragmentation. */
+export const returnToClients: Rule = {
+  whileSuspended: 'act',
+  evaluate: (s) => {
+    const diverted = s.occupied.filter(({ pod }) => pod?.diverted === true && !pod.deleting);
+    const staying = diverted.length === 0 ? [] : dispensable(s);
+    const pods = diverted.flatMap((slot) => (slot.pod === undefined || staying.includes(slot) ? [] : named(slot.pod)));
+    return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: false };
+  },
+};
+
+export const avoidSlowMembers: Rule<Listed> = {
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    // A member with a hung disk may be one of these, and etcd elects another leader by itself.
+    const leader = s.occupied.find((slot) => isLeader(s, slot) && isHealthyVoter(slot) && isAvoided(s, slot));
+    const next = leader === undefined ? undefined : successor(s);
+    if (leader?.memberID !== undefined && next?.memberID !== undefined) {
+      const why = `${leader.member.name} is slow, so leadership moves to ${next.member.name}`;
+      return { do: 'MoveLeader', from: leader.memberID, to: next.memberID, why };
+    }
+    const slow = dispensable(s);
+    if (!s.occupied.every((slot) => slow.includes(slot) || isHealthyVoter(slot))) return undefined;
+    const pods = slow.flatMap(({ pod }) =>
+      pod?.voterRole === true && !pod.diverted && !pod.deleting ? named(pod) : [],
+    );
+    return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: true };
+  },
+};

@@ -1,0 +1,113 @@
+/**
+ * Keeps a database with `storage.growUpTo` from filling up. The controller records a larger size or quota in the
+ * EtcdQuorum's status and the function renders the members with it, so that the usual expansion and rollout do the work.
+ */
+import {
+  databaseLimitOfVolume,
+  ETCD_DEFAULT_QUOTA,
+  fitsQuota,
+  MAX_GROWN_QUOTA,
+  quotaForVolume,
+  volumeForQuota,
+} from '../../../api/default-quota.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
+import { volumeBytes } from '../cluster/alarms.ts';
+import { uncompactedBytes } from '../cluster/history.ts';
+import { isBusy } from '../cluster/maintenance.ts';
+import type { ObservedMember } from '../cluster/observed.ts';
+import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { Listed, Recorded, Unbootstrapped } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
+import { allPods } from '../pods/member-predicates.ts';
+import { isOutdated } from '../pods/outdated.ts';
+import { defragmentForSpace, measureVoters } from '../repair/space.ts';
+import { seedFailure } from '../restore/seed-failures.ts';
+
+const GIB = 2 ** 30;
+/** The rest of the limit has to last through an expansion and a rollout. */
+const GROW_AT = 0.6;
+/** Just before `SpaceLow`, which goes by the size of the file. */
+const DEFRAGMENT_AT = 0.75;
+/** A smaller gain is not worth a rollout. */
+const MIN_GAIN = 1.1;
+
+const sizeOf = ({ spec }: ObservedMember): string => spec.volumeClaimTemplate?.spec.resources?.requests?.storage ?? '0';
+const quotaOf = ({ spec }: ObservedMember): number => spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
+const bytesOf = (size: string): number => quantityToNumber(size) ?? 0;
+
+/** Whether the member's spec has everything that was recorded. */
+const isRendered = ({ quorum: { spec, status } }: Recorded, member: ObservedMember): boolean => {
+  const { size = '0', quotaBackendBytes = 0 } = status.growth ?? {};
+  const reachable = [size, spec.growUpTo ?? '0'].toSorted(compare)[0] ?? size;
+  return compare(sizeOf(member), reachable) >= 0 && quotaOf(member) >= quotaBackendBytes;
+};
+
+/** Rounds up to whole GiB, in which cloud disks come. Undefined if that is no larger than the member's volume. */
+const growSize = (s: Recorded, member: ObservedMember, bytes: number, why: string): Step | undefined => {
+  const { spec, status } = s.quorum;
+  const [size = '0'] = [`${Math.ceil(bytes / GIB)}Gi`, spec.growUpTo ?? '0'].toSorted(compare);
+  if (compare(size, sizeOf(member)) <= 0) return undefined;
+  return { do: 'RecordGrowth', growth: { ...status.growth, size }, why: `${why}, so the volumes grow to ${size}` };
+};
+
+const raiseQuota = (s: Recorded, member: ObservedMember, wanted: number, why: string): Step | undefined => {
+  const quotaBackendBytes = quotaForVolume(bytesOf(sizeOf(member)), wanted);
+  if (quotaBackendBytes < quotaOf(member) * MIN_GAIN) return undefined;
+  return {
+    do: 'RecordGrowth',
+    growth: { ...s.quorum.status.growth, quotaBackendBytes },
+    why: `${why}, so the quota rises to ${formatBytes(BigInt(quotaBackendBytes))}`,
+  };
+};
+
+/** Doubling keeps the steps few, because providers limit how often a disk may change. */
+const nextQuota = (limit: number, live: number): number => Math.min(MAX_GROWN_QUOTA, 2 * Math.max(limit, live));
+
+export const growStorage: Rule<Listed> = {
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const [slot] = s.occupied;
+    const voters = s.quorum.spec.growUpTo === undefined ? undefined : measureVoters(s);
+    const [first] = voters ?? [];
+    if (slot === undefined || voters === undefined || first === undefined) return undefined;
+    const { member } = slot;
+    const isUnderWay = s.occupied.some(
+      (one) => !isRendered(s, one.member) || isOutdated(one) || (volumeBytes(one) ?? 0) < bytesOf(sizeOf(one.member)),
+    );
+    if (isUnderWay || s.quorum.status.operation !== undefined) return undefined;
+    const limit = Math.min(quotaOf(member), databaseLimitOfVolume(bytesOf(sizeOf(member))));
+    const inUse = Number(first.space.inUse);
+    const live = inUse - Number(uncompactedBytes(s));
+    if (live >= limit * GROW_AT) {
+      const why = `the data takes ${formatBytes(BigInt(live))} of ${formatBytes(BigInt(limit))}`;
+      const wanted = nextQuota(limit, live);
+      return growSize(s, member, volumeForQuota(wanted), why) ?? raiseQuota(s, member, wanted, why);
+    }
+    const bloated = voters.find(({ space }) => Number(space.size) >= limit * DEFRAGMENT_AT);
+    return bloated === undefined || inUse >= limit * GROW_AT || isBusy(s.observed)
+      ? undefined
+      : defragmentForSpace(s, bloated, voters);
+  },
+};
+
+/** Enlarges the first volume of a new cluster until its backup fits, and sets a quota that the restored data is below. */
+export const growForRestore: Rule<Unbootstrapped> = {
+  whileSuspended: 'skip',
+  about: 'RestoreAtStart',
+  evaluate: (s) => {
+    const { operation } = s.quorum.status;
+    const slot = s.slots.find(({ member }) => member.name === operation?.target);
+    if (s.quorum.spec.growUpTo === undefined || operation?.kind !== 'Restore' || slot === undefined) return undefined;
+    const { member, volume } = slot;
+    if (!isRendered(s, member)) return wait('Restoring', 'waiting for Crossplane to enlarge the storage', RETRY_MS);
+    // A volume of an earlier size is about to be replaced.
+    if (volume?.deleting !== false || volume.requested !== sizeOf(member)) return undefined;
+    if (allPods(s).some(({ seed }) => seed?.problem !== undefined && seedFailure(seed.problem) === 'VolumeFull'))
+      return growSize(s, member, 2 * bytesOf(sizeOf(member)), `the backup does not fit on ${sizeOf(member)}`);
+    const { sizeBytes } = operation.recovery ?? {};
+    if (sizeBytes === undefined || member.spec.derivedQuota === true || fitsQuota(sizeBytes, quotaOf(member)))
+      return undefined;
+    return raiseQuota(s, member, nextQuota(0, sizeBytes), `the backup has ${formatBytes(BigInt(sizeBytes))}`);
+  },
+};

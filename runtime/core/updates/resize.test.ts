@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
+import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import type { ObservedPod, ObservedResources } from '../cluster/observed.ts';
+import { plan } from '../plan.ts';
+
+const burstable = (cpu: string, memory: string) => ({ requests: { cpu, memory: '1Gi' }, limits: { memory } });
+const BEFORE = burstable('100m', '2Gi');
+const MORE = burstable('200m', '4Gi');
+
+const decide = (
+  resources: ResourceRequirements,
+  progress: Partial<ObservedResources> = {},
+  change: Partial<ObservedPod> = {},
+  failedRules: string[] = [],
+) => {
+  const observed = parseObserved(
+    `formed c1\nwant 1\nlist 0-aaaaa=a1
+    slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven outdated | answers c1/a1@9 leader=a1 | volume aaaaa id=a1`,
+  );
+  const state = { requested: BEFORE, actual: BEFORE, isInfeasible: false, ...progress };
+  const members = observed.members.map((member) => ({
+    ...member,
+    fixedHash: 'same',
+    spec: { ...member.spec, template: { metadata: {}, spec: { containers: [{ name: 'etcd', resources }] } } },
+    pods: member.pods.map((pod) => ({ ...pod, fixedHash: 'same', resources: state, ...change })),
+  }));
+  return plan({ ...observed, members }, failedRules).step.do;
+};
+
+it('requests the resources, waits for the kubelet and then marks the Pod as up to date', () => {
+  assert.equal(decide(MORE), 'ResizePod');
+  assert.equal(decide(MORE, { requested: MORE, requestedAt: START - 5_000 }), 'Wait');
+  assert.equal(decide(MORE, { requested: MORE, actual: burstable('0.2', '4096Mi') }), 'WriteMetadata');
+});
+
+it('resizes back after a revert, and treats a missing request as the API server does', () => {
+  assert.equal(decide(BEFORE, { requested: burstable('64', '2Gi'), isInfeasible: true }), 'ResizePod');
+  const guaranteed = { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '1', memory: '1Gi' } };
+  assert.equal(decide({ limits: { cpu: '2', memory: '2Gi' } }, { requested: guaranteed }), 'ResizePod');
+});
+
+for (const [when, ...args] of [
+  ['the memory limit is lowered', burstable('100m', '1500Mi')],
+  ['a limit is removed', { requests: BEFORE.requests }],
+  ['the QoS class changes', { limits: { cpu: '1', memory: '2Gi' } }],
+  ['the node is too small', MORE, { requested: MORE, requestedAt: START, isInfeasible: true }],
+  ['the kubelet keeps deferring', MORE, { requested: MORE, requestedAt: START - 30_000 }],
+  ['the kubelet cannot resize', MORE, {}, { resources: undefined }],
+  ['something else has changed too', MORE, {}, { fixedHash: 'other' }],
+  ['the API server has rejected the request', MORE, {}, {}, ['resizeInPlace']],
+] as [string, ...Parameters<typeof decide>][])
+  it(`restarts the member if ${when}`, () => assert.equal(decide(...args), 'DeletePods'));

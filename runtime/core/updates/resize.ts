@@ -1,0 +1,76 @@
+/** Changes a member's CPU and memory without a restart. Whatever cannot be resized is left to the rollout. */
+import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, CONTAINER } from '../../../api/names.ts';
+import { RESIZABLE } from '../../../api/restart-part.ts';
+import { compare } from '../../../api/util/quantity.ts';
+import { named, type Rule, wait } from '../cluster/rule.ts';
+import type { Listed } from '../cluster/state.ts';
+import { isOutdated } from '../pods/outdated.ts';
+import { nextToRoll } from './rollout.ts';
+
+/** How long the kubelet may defer a resize, in the hope that other Pods leave, before the member is restarted. */
+const RESIZE_TIMEOUT_MS = 30_000;
+const RECHECK_MS = 2_000;
+
+const PARTS = ['requests', 'limits'] as const;
+
+const everyValue = (
+  a: ResourceRequirements,
+  b: ResourceRequirements,
+  test: (ofA: string | undefined, ofB: string | undefined, field: string) => boolean,
+): boolean =>
+  PARTS.every((part) => RESIZABLE.every((name) => test(a[part]?.[name], b[part]?.[name], `${part}.${name}`)));
+
+const isSameAmount = (a: string | undefined, b: string | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : compare(a, b) === 0;
+
+/** The API server defaults a missing request to the limit. */
+const withDefaults = ({ requests, limits }: ResourceRequirements = {}): ResourceRequirements => ({
+  requests: { ...limits, ...requests },
+  ...(limits === undefined ? {} : { limits }),
+});
+
+const qosClass = ({ requests, limits }: ResourceRequirements): string =>
+  RESIZABLE.every((name) => limits?.[name] !== undefined && isSameAmount(requests?.[name], limits[name]))
+    ? 'Guaranteed'
+    : RESIZABLE.some((name) => requests?.[name] !== undefined)
+      ? 'Burstable'
+      : 'BestEffort';
+
+/**
+ * Kubernetes neither removes a value nor changes the QoS class. A new or lower memory limit may be below what etcd uses
+ * at the moment, which would get it killed, and perhaps as the leader.
+ */
+const canResize = (from: ResourceRequirements, to: ResourceRequirements): boolean =>
+  qosClass(from) === qosClass(to) &&
+  everyValue(from, to, (was, is, field) => {
+    if (is === undefined) return was === undefined;
+    return field !== 'limits.memory' || (was !== undefined && compare(is, was) >= 0);
+  });
+
+export const resizeInPlace: Rule<Listed> = {
+  whileSuspended: 'skip',
+  // If the API server rejects the request, rollOut takes over.
+  deferOnFailure: () => true,
+  evaluate: (s) => {
+    const slot = s.quorum.status.operation === undefined ? nextToRoll(s) : undefined;
+    if (slot?.pod?.resources === undefined || !slot.serving || !isOutdated(slot)) return undefined;
+    const { pod, member } = slot;
+    if (pod.fixedHash === undefined || pod.fixedHash !== member.fixedHash) return undefined;
+    const { requested, actual, requestedAt = 0, isInfeasible } = slot.pod.resources;
+    const resources = withDefaults(
+      member.spec.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources,
+    );
+    if (!everyValue(requested, resources, isSameAmount)) {
+      if (!canResize(requested, resources)) return undefined;
+      return { do: 'ResizePod', member: member.name, pod: named(pod), resources };
+    }
+    if (everyValue(actual, resources, isSameAmount)) {
+      const annotations = { [ANNOTATIONS.restart]: member.restartHash, [ANNOTATIONS.resizeRequestedAt]: null };
+      return { do: 'WriteMetadata', pods: [{ ...named(pod), labels: {}, annotations }], volumes: [] };
+    }
+    return isInfeasible || s.observed.now - requestedAt >= RESIZE_TIMEOUT_MS
+      ? undefined
+      : wait('RollingOut', `the kubelet is resizing ${member.name}`, RECHECK_MS);
+  },
+};

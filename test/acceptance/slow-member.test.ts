@@ -1,0 +1,70 @@
+/** A member whose disk is slow or hangs loses leadership and new clients, and gets the clients back afterwards. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from '../../scripts/lib/command.ts';
+import { median } from '../bench/cluster.ts';
+import { put, watchReadyEndpoints, writer } from '../e2e/client.ts';
+import { condition, etcdCluster, getCluster, podOf, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
+import { pluginEntry } from '../e2e/forecast.ts';
+import { leaderAndFollower } from '../e2e/identity.ts';
+import { inNamespace } from '../e2e/namespace.ts';
+import { delayFsync, HUNG_MS } from '../e2e/slow-disk.ts';
+import { processOf } from '../e2e/volume.ts';
+
+const WAIT = { deadlineMs: 180_000 };
+
+for (const [title, delayMs, pattern] of [
+  ['slow', 200, /its disk is slow: an fsync of the write-ahead log takes \d{3} ms on average, against \d+ ms/],
+  ['hung', HUNG_MS, /its disk hangs|does not respond/],
+] as const) {
+  test(
+    `the disk of the leader is ${title}`,
+    inNamespace(title, async (ns, t) => {
+      await ns.apply(etcdCluster('demo'));
+      await ready(ns, 'demo');
+      const before = uidsOf(await podsOf(ns, 'demo'));
+      await using endpoints = await watchReadyEndpoints(ns, 'demo');
+      await using writes = await writer(ns, 'demo', 100);
+      const medianWriteMs = async (): Promise<number> => {
+        const times = [];
+        for (let n = 0; n < 30; n++) {
+          const all = endpoints.members();
+          const began = performance.now();
+          await put(ns, all[n % all.length] ?? assert.fail('no endpoint'), 'probe', 'x');
+          times.push(performance.now() - began);
+        }
+        return Math.round(median(times));
+      };
+      const normalMs = await medianWriteMs();
+      const { leader } = await leaderAndFollower(ns, 'demo');
+      const { metadata } = await podOf(ns, leader);
+
+      const began = performance.now();
+      const heal = await delayFsync(await processOf(metadata), delayMs);
+      t.after(heal);
+      const isAvoided = async (): Promise<void> => {
+        if (endpoints.members().some(({ name }) => name === metadata.name)) notYet('it is in the client Service');
+        if ([leader, undefined].includes((await getCluster(ns, 'demo')).status?.leader)) notYet('it leads');
+      };
+      await eventually(`${leader} is avoided`, isAvoided, WAIT);
+      const seconds = Math.round((performance.now() - began) / 1000);
+      t.diagnostic(`avoided after ${seconds} s; median write ${await medianWriteMs()} ms, normally ${normalMs} ms`);
+      const expected = { status: 'True', reason: ['MemberSlow', 'NotAnswering'], pattern } as const;
+      const { message = '' } = await condition(() => getCluster(ns, 'demo'), 'Degraded', expected, WAIT);
+      assert.ok(message.startsWith(`${leader}: `), message);
+      t.diagnostic(message);
+      const explain = [pluginEntry, '--kubeconfig', ns.cluster.kubeconfigPath, '-n', ns.namespace, 'explain', 'demo'];
+      const output = await run([process.execPath, ...explain]).catch((error) => error.stdout);
+      assert.match(output, /docs\/runbooks\/(slow-disk|pod-not-running)/);
+
+      await heal();
+      const healed = performance.now();
+      await condition(() => getCluster(ns, 'demo'), 'Degraded', { status: 'False' }, WAIT);
+      await ready(ns, 'demo', WAIT);
+      t.diagnostic(`back in the client Service after ${Math.round((performance.now() - healed) / 1000)} s`);
+      assert.deepEqual(uidsOf(await podsOf(ns, 'demo')), before);
+      assert.deepEqual((await writes.stop()).lost, []);
+    }),
+  );
+}

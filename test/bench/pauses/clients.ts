@@ -1,0 +1,96 @@
+/** Clients that reach etcd as a Service routes them, and record how long they had to wait. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { addressURL, PORTS } from '../../../api/names.ts';
+import { createWatchClient } from '../../../runtime/adapters/etcd/watch-client.ts';
+import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
+import type { EtcdWatchClient } from '../../../runtime/ports/etcd-watch.ts';
+import type { ReadyEndpoints } from '../../e2e/client.ts';
+
+const WRITE_EVERY_MS = 20;
+/** After this long, the impatient client retries on a new connection. */
+const RETRY_AFTER_MS = 300;
+const NEVER_MS = 120_000;
+
+export type Felt = {
+  /** The longest time without an acknowledged write, for a client that retries on a new connection. */
+  readonly pauseMs: number;
+  readonly p99Ms: number;
+  /** The same for the unluckiest of three clients that keep their connection for as long as it is open. */
+  readonly pinnedPauseMs: number;
+  /** Of three watches, each of which resumes on another member. */
+  readonly endedWatches: number;
+};
+
+export const dial = (ip: string, tls: EtcdTls): EtcdWatchClient =>
+  createWatchClient({ url: addressURL('https', ip, PORTS.client), tls });
+
+type Connect = () => Promise<EtcdWatchClient>;
+
+/** Goes round the ready endpoints, starting at `first`. */
+const connector = (endpoints: ReadyEndpoints, tls: EtcdTls, first: number): Connect => {
+  let next = first;
+  return async () => {
+    while (endpoints.members().length === 0) await pause(WRITE_EVERY_MS);
+    const all = endpoints.members();
+    return dial(all[next++ % all.length]?.ip ?? '', tls);
+  };
+};
+
+/** Returns the time from each acknowledged write to the next. */
+const write = async (connect: Connect, key: string, deadlineMs: number, signal: AbortSignal): Promise<number[]> => {
+  const waits: number[] = [];
+  let client = await connect();
+  await client.put(key, 'connected');
+  while (!signal.aborted) {
+    const began = performance.now();
+    while ((await client.put(key, String(began), { deadlineMs }).catch(() => undefined)) === undefined) {
+      client.close();
+      client = await connect();
+      if (performance.now() - began > NEVER_MS) throw new Error(`no write for ${NEVER_MS / 1000} s`);
+    }
+    waits.push(performance.now() - began);
+    await pause(WRITE_EVERY_MS);
+  }
+  client.close();
+  return waits;
+};
+
+const watch = async (connect: Connect, signal: AbortSignal): Promise<number> => {
+  let ended = 0;
+  while (!signal.aborted) {
+    const client = await connect();
+    const start = await client.currentRevision().catch(() => undefined);
+    if (start !== undefined) {
+      await client.watchAll({ ...start, revision: Number(start.revision) }, () => {}, signal).catch(() => undefined);
+      if (!signal.aborted) ended += 1;
+    }
+    client.close();
+    await pause(WRITE_EVERY_MS);
+  }
+  return ended;
+};
+
+export const measureDuring = async (
+  endpoints: ReadyEndpoints,
+  tls: EtcdTls,
+  operation: () => Promise<unknown>,
+): Promise<Felt> => {
+  const done = new AbortController();
+  const { signal } = done;
+  const connectors = (): Connect[] => [0, 1, 2].map((first) => connector(endpoints, tls, first));
+  const [retrying, pinned, watches] = await Promise.all([
+    write(connector(endpoints, tls, 0), 'bench/retrying', RETRY_AFTER_MS, signal),
+    Promise.all(connectors().map((connect, n) => write(connect, `bench/pinned-${n}`, NEVER_MS, signal))),
+    Promise.all(connectors().map((connect) => watch(connect, signal))),
+    pause(1_000)
+      .then(operation)
+      .finally(() => done.abort()),
+  ]);
+  const sorted = retrying.toSorted((a, b) => a - b);
+  return {
+    pauseMs: sorted.at(-1) ?? Number.NaN,
+    p99Ms: sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN,
+    pinnedPauseMs: Math.max(...pinned.flat()),
+    endedWatches: watches.reduce((a, b) => a + b),
+  };
+};
