@@ -186,7 +186,7 @@ export const ETCD_OPTIONS = {
   electionTimeoutMilliseconds: {
     key: 'election-timeout',
     schema: {
-      // Leaders send a heartbeat every 100 ms. Below etcd's default, a brief delay would trigger an election.
+      // Below etcd's default, a brief delay would trigger an election.
       ...integerSchema(1_000, 10_000),
       description:
         'How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.',
@@ -302,6 +302,17 @@ export const ETCD_OPTIONS = {
     },
     expected: 'basic or extensive',
     defaultValue: 'basic',
+  },
+  heartbeatIntervalMilliseconds: {
+    key: 'heartbeat-interval',
+    schema: {
+      // At most half of the shortest election timeout, which members that a rollout has not reached may still have.
+      ...integerSchema(50, 500),
+      description:
+        'How often the leader contacts the other members. Defaults to 100. A value above a fifth of electionTimeoutMilliseconds, which etcd would reject, is lowered to that.',
+    },
+    expected: 'a whole number of milliseconds from 50 to 500',
+    defaultValue: 100,
   },
 } as const satisfies Readonly<Record<string, EtcdOption>>;
 

@@ -235,6 +235,10 @@ export const PEER_TLS_MOUNT = '/etc/etcd/tls/peer';
 /** The client certificate of etcd's JSON gateway, which the controller adds to a Pod. */
 export const GATEWAY_TLS_VOLUME = 'json-gateway-tls';
 export const GATEWAY_TLS_MOUNT = '/etc/etcd/tls/json-gateway';
+/** The key with which members sign tokens. */
+export const JWT_VOLUME = 'jwt';
+export const JWT_MOUNT = '/etc/etcd/jwt';
+export const JWT_KEY_FILE = 'key';
 
 /** Keys of a TLS Secret. */
 export const TLS_FILES = { cert: 'tls.crt', key: 'tls.key', ca: 'ca.crt' } as const;

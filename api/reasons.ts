@@ -169,6 +169,8 @@ export const REASONS = {
   NothingExposed: 'The operator found no way to bypass the configured TLS and authentication. No action is needed.',
   PasswordEndsWithNewline:
     'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
+  PasswordsInPlaintext:
+    'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. Add spec.tls.client.',
   PeersUnprotected:
     'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer.',
   ServerCertificateIsRoot:

@@ -17,13 +17,14 @@ const canonicalQuantities = (map: Readonly<Record<string, unknown>> | undefined)
  * The member settings that require a new Pod when they change, normalized so that `1Gi` equals `1024Mi` and an option
  * set to etcd's default equals an unset one.
  */
-export const restartRelevantSpec = ({ template, options, version }: EtcdMemberSpec): unknown => {
+export const restartRelevantSpec = ({ template, options, version, jwt }: EtcdMemberSpec): unknown => {
   const changed = configuredOptions(options).filter(({ option, value }) => value !== option.defaultValue);
   const { autoCompactionMode, ...others }: EtcdMemberOptions = Object.fromEntries(
     changed.map(({ name, value }) => [name, value]),
   );
   return {
     version,
+    ...(jwt && { jwt }),
     // Without a retention etcd never compacts, so the mode does not matter.
     options: others.autoCompactionRetention === undefined ? others : { ...others, autoCompactionMode },
     spec: {

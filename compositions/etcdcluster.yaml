@@ -55,7 +55,7 @@ spec:
         apiVersion: functions.etcd-operator.cozystack.io/v1alpha1
         kind: Tls
         renderVersion: 1
-        # The DNS domain of this Kubernetes cluster, used for the names in certificates.
+        # The DNS domain of this Kubernetes cluster, for the names in certificates. Detected if unset.
         # clusterDomain: cluster.local
 
     # Composes the EtcdSnapshotSchedule for spec.backup.

@@ -15,7 +15,7 @@ import type { KubeAccess } from './adapters/kube/kube-access.ts';
 import { createNamedSecrets } from './adapters/kube/named-secrets.ts';
 import type { WatchIncident } from './adapters/kube/watch-loop.ts';
 import { tracingFromEnv } from './adapters/otel/tracing-from-env.ts';
-import { peers } from './adapters/peers.ts';
+import { peers, readClusterDomain } from './adapters/peers.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { readTlsSecret } from './adapters/tls-secret.ts';
 import { type ArchiveMemory, isTakingBase } from './controllers/archiver/archives.ts';
@@ -122,6 +122,7 @@ export const createDependencies = async (
     alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
     hashCheck,
     nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
+    clusterDomain: readClusterDomain(),
     apiServer: access.server.origin,
     tracing,
     askProgress: fetchProgress,

@@ -60,7 +60,9 @@ const defaultsSchema = (clusterSpec: Schema): Schema => {
     const { default: _, ...rest } = asDefault(field);
     return rest;
   });
-  const { storage } = fields;
+  const { storage, auth } = fields;
+  // The owner of a cluster has to accept plaintext, and the API server must see every change of the token type.
+  if (auth?.properties !== undefined) auth.properties = without(auth.properties, ['allowPlaintext', 'jwt']);
   // The API server defaults the medium of every EtcdCluster, so a policy default would have no effect. Its
   // validation of storage changes only sees a replaceVolumes in the EtcdCluster itself.
   if (storage?.properties !== undefined) storage.properties = without(storage.properties, ['medium', 'replaceVolumes']);

@@ -151,6 +151,13 @@ spec:
               message: >-
                 spec.storage.storageClassName is immutable after bootstrap, because a volume's class cannot change;
                 set spec.storage.replaceVolumes to move the members to new volumes
+            - rule: >-
+                !has(self.status) || !has(self.status.clusterID) || !self.status.?authEnabled.orValue(false) ||
+                self.spec.?auth.?jwt.hasValue() == oldSelf.spec.?auth.?jwt.hasValue()
+              fieldPath: .spec.auth.jwt
+              message: >-
+                spec.auth.jwt cannot be added or removed while authentication is enabled, because a cluster with both
+                types of token accepts guessable ones; disable authentication first
           properties:
             metadata:
               type: object
@@ -167,19 +174,23 @@ spec:
                   message: >-
                     replicas=0 with spec.storage.medium=Memory would lose all data, which exists only in the Pods; keep
                     at least one replica, or delete the EtcdCluster
-                - rule: '!has(self.auth) || !self.auth.enabled || (has(self.tls) && has(self.tls.client))'
+                - rule: >-
+                    !has(self.auth) || !self.auth.enabled || (has(self.tls) && has(self.tls.client)) ||
+                    (self.auth.?allowPlaintext.orValue(false) && has(self.auth.rootCredentialsSecretRef))
                   fieldPath: .auth.enabled
                   message: >-
                     spec.auth.enabled requires spec.tls.client, because passwords would otherwise be sent in plaintext;
-                    add tls.client, or disable auth
+                    add tls.client, disable auth, or accept that with auth.allowPlaintext and a root password
                 - rule: >-
-                    !has(self.externalService) || self.?auth.?enabled.orValue(false) ||
+                    !has(self.externalService) ||
+                    (self.?auth.?enabled.orValue(false) && self.?tls.?client.hasValue()) ||
                     self.?tls.?client.?operatorClientSecretRef.hasValue() ||
                     self.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()
                   fieldPath: .externalService
                   message: >-
                     spec.externalService requires mutual TLS or authentication, because anyone who reaches it could
-                    otherwise read and write all keys; enable spec.auth or mutual TLS in spec.tls.client, or remove it
+                    otherwise read and write all keys; enable spec.auth with TLS or mutual TLS in spec.tls.client, or
+                    remove it
                 - rule: '!has(self.bootstrap) || !has(self.bootstrap.restore) || self.storage.medium != ''Memory'''
                   fieldPath: .bootstrap.restore
                   message: spec.bootstrap.restore requires a persistent volume; leave spec.storage.medium empty
@@ -1846,6 +1857,14 @@ spec:
                       description: >-
                         Detail of the metrics of members. Defaults to basic. extensive adds the histogram
                         grpc_server_handling_seconds for each gRPC method.
+                    heartbeatIntervalMilliseconds:
+                      type: integer
+                      format: int64
+                      minimum: 50
+                      maximum: 500
+                      description: >-
+                        How often the leader contacts the other members. Defaults to 100. A value above a fifth of
+                        electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
                 extraArgs:
                   type: object
                   maxProperties: 32
@@ -1860,15 +1879,15 @@ spec:
                         'election-timeout', 'max-txn-ops', 'watch-progress-notify-interval',
                         'experimental-watch-progress-notify-interval', 'tls-min-version', 'cipher-suites',
                         'auth-token-ttl', 'grpc-keepalive-interval', 'grpc-keepalive-timeout',
-                        'grpc-keepalive-min-time', 'backend-bbolt-freelist-type', 'metrics',
+                        'grpc-keepalive-min-time', 'backend-bbolt-freelist-type', 'metrics', 'heartbeat-interval',
                         'experimental-initial-corrupt-check', 'strict-reconfig-check'])
                       message: >-
                         spec.extraArgs supports only quota-backend-bytes, auto-compaction-mode,
                         auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout,
                         max-txn-ops, watch-progress-notify-interval, tls-min-version, cipher-suites, auth-token-ttl,
                         grpc-keepalive-interval, grpc-keepalive-timeout, grpc-keepalive-min-time,
-                        backend-bbolt-freelist-type, metrics; remove the other flags, which cannot be set. Use spec.tls
-                        for certificates and spec.auth for passwords
+                        backend-bbolt-freelist-type, metrics, heartbeat-interval; remove the other flags, which cannot
+                        be set. Use spec.tls for certificates and spec.auth for passwords
                     - rule: >-
                         !('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') &&
                         int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)
@@ -1955,6 +1974,11 @@ spec:
                       message: spec.extraArgs has an invalid backend-bbolt-freelist-type; use map or array
                     - rule: "!('metrics' in self) || (self['metrics'] in ['basic', 'extensive'])"
                       message: spec.extraArgs has an invalid metrics; use basic or extensive
+                    - rule: >-
+                        !('heartbeat-interval' in self) || (self['heartbeat-interval'].matches('^[0-9]{1,16}$') &&
+                        int(self['heartbeat-interval']) >= 50 && int(self['heartbeat-interval']) <= 500)
+                      message: spec.extraArgs has an invalid heartbeat-interval; use a whole number of milliseconds from
+                        50 to 500
                     - rule: >-
                         !('experimental-initial-corrupt-check' in self) || self['experimental-initial-corrupt-check'] ==
                         'true'
@@ -2443,8 +2467,37 @@ spec:
                       type: boolean
                       default: false
                       description: >-
-                        Whether clients must authenticate. Requires spec.tls.client, so that passwords are not sent in
-                        plaintext.
+                        Whether clients must authenticate. Requires spec.tls.client or allowPlaintext.
+                    allowPlaintext:
+                      type: boolean
+                      description: >-
+                        Allows authentication without spec.tls.client, for existing clients that cannot use TLS yet.
+                        Passwords, including that of root, then cross the network unencrypted, and the cluster reports
+                        Exposed. EtcdUsers and spec.externalService still need TLS.
+                    jwt:
+                      type: object
+                      required: [secretRef]
+                      description: >-
+                        Makes members issue JSON Web Tokens instead of simple tokens. They survive the restart of a
+                        member, but expire after a fixed time and whenever a user or role changes. Can only be added or
+                        removed while authentication is disabled.
+                      properties:
+                        secretRef:
+                          type: object
+                          required: [name, key]
+                          description: The private key in PEM format, or the HMAC secret. Members read it when they start.
+                          properties:
+                            name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
+                            key: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: Key in the Secret.}
+                        signMethod:
+                          type: string
+                          enum: [RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, HS256, HS384, HS512]
+                          description: Signature algorithm, which must fit the key. Defaults to RS256.
+                        ttl:
+                          type: string
+                          maxLength: 20
+                          pattern: '^([1-9][0-9]{0,5}[smh])([0-9]{1,2}[sm]){0,2}$'
+                          description: How long a token is valid, such as 10m. Defaults to 5m.
                     allowUsers:
                       type: array
                       maxItems: 16

@@ -100,6 +100,11 @@ export type EtcdClusterTlsClientCertManagerPrivateKeyAlgorithm = 'ECDSA' | 'RSA'
  */
 export type EtcdClusterTlsPeerCertManagerPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
 /**
+ * Signature algorithm, which must fit the key. Defaults to RS256.
+ */
+export type EtcdClusterAuthJwtSignMethod =
+  'RS256' | 'RS384' | 'RS512' | 'PS256' | 'PS384' | 'PS512' | 'ES256' | 'ES384' | 'ES512' | 'HS256' | 'HS384' | 'HS512';
+/**
  * How to compare the label.
  */
 export type EtcdClusterAuthAllowUserNamespaceSelectorMatchExpressionOperator =
@@ -913,6 +918,10 @@ export interface EtcdClusterOptions {
    * Detail of the metrics of members. Defaults to basic. extensive adds the histogram grpc_server_handling_seconds for each gRPC method.
    */
   metrics?: EtcdClusterOptionsMetrics;
+  /**
+   * How often the leader contacts the other members. Defaults to 100. A value above a fifth of electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
+   */
+  heartbeatIntervalMilliseconds?: number;
 }
 /**
  * Configuration of the client Service.
@@ -1204,6 +1213,36 @@ export interface EtcdClusterTls {
    */
   peer?: EtcdClusterTlsPeer;
 }
+/**
+ * The private key in PEM format, or the HMAC secret. Members read it when they start.
+ */
+export interface EtcdClusterAuthJwtSecretRef {
+  /**
+   * Name of the Secret.
+   */
+  name: string;
+  /**
+   * Key in the Secret.
+   */
+  key: string;
+}
+/**
+ * Makes members issue JSON Web Tokens instead of simple tokens. They survive the restart of a member, but expire after a fixed time and whenever a user or role changes. Can only be added or removed while authentication is disabled.
+ */
+export interface EtcdClusterAuthJwt {
+  /**
+   * The private key in PEM format, or the HMAC secret. Members read it when they start.
+   */
+  secretRef: EtcdClusterAuthJwtSecretRef;
+  /**
+   * Signature algorithm, which must fit the key. Defaults to RS256.
+   */
+  signMethod?: EtcdClusterAuthJwtSignMethod;
+  /**
+   * How long a token is valid, such as 10m. Defaults to 5m.
+   */
+  ttl?: string;
+}
 export interface EtcdClusterAuthAllowUserNamespaceSelectorMatchExpression {
   /**
    * Label key.
@@ -1264,9 +1303,17 @@ export interface EtcdClusterAuthRootCredentialsSecretRef {
  */
 export interface EtcdClusterAuth {
   /**
-   * Whether clients must authenticate. Requires spec.tls.client, so that passwords are not sent in plaintext.
+   * Whether clients must authenticate. Requires spec.tls.client or allowPlaintext.
    */
   enabled?: boolean;
+  /**
+   * Allows authentication without spec.tls.client, for existing clients that cannot use TLS yet. Passwords, including that of root, then cross the network unencrypted, and the cluster reports Exposed. EtcdUsers and spec.externalService still need TLS.
+   */
+  allowPlaintext?: boolean;
+  /**
+   * Makes members issue JSON Web Tokens instead of simple tokens. They survive the restart of a member, but expire after a fixed time and whenever a user or role changes. Can only be added or removed while authentication is disabled.
+   */
+  jwt?: EtcdClusterAuthJwt;
   /**
    * Which other namespaces may have EtcdUsers for this cluster, and with which keys. EtcdUsers in the cluster's own namespace are always allowed. Narrowing a rule revokes what it no longer allows.
    */

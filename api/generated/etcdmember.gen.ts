@@ -164,6 +164,10 @@ export interface EtcdMemberOptions {
    * Detail of the metrics of members. Defaults to basic. extensive adds the histogram grpc_server_handling_seconds for each gRPC method.
    */
   metrics?: EtcdMemberOptionsMetrics;
+  /**
+   * How often the leader contacts the other members. Defaults to 100. A value above a fifth of electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
+   */
+  heartbeatIntervalMilliseconds?: number;
 }
 /**
  * Server certificate. If unset, clients connect in plaintext.
@@ -203,6 +207,19 @@ export interface EtcdMemberTls {
    * Peer certificate. If unset, members communicate in plaintext.
    */
   peer?: EtcdMemberTlsPeer;
+}
+/**
+ * How the member signs tokens with the key that the template mounts. If unset, it issues simple tokens.
+ */
+export interface EtcdMemberJwt {
+  /**
+   * Signature algorithm.
+   */
+  signMethod: string;
+  /**
+   * How long a token is valid.
+   */
+  ttl?: string;
 }
 /**
  * Template for the member's Pod. It omits what differs between incarnations: the name, hostname, PersistentVolumeClaim volume and configuration annotation.
@@ -315,6 +332,10 @@ export interface EtcdMemberSpec {
    * Secrets with the member's certificates, which the template mounts.
    */
   tls?: EtcdMemberTls;
+  /**
+   * How the member signs tokens with the key that the template mounts. If unset, it issues simple tokens.
+   */
+  jwt?: EtcdMemberJwt;
   /**
    * Template for the member's Pod. It omits what differs between incarnations: the name, hostname, PersistentVolumeClaim volume and configuration annotation.
    */

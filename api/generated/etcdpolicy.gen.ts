@@ -170,6 +170,10 @@ export interface EtcdPolicyLimits {
    */
   allowUsers?: boolean;
   /**
+   * Whether auth.allowPlaintext may permit passwords without TLS. If false, it can be removed but not added.
+   */
+  allowPlaintext?: boolean;
+  /**
    * Maximum number of EtcdUsers that one namespace may have for one cluster. The lowest value of the enforced policies that match the cluster's namespace applies. Without any, the limit is 1000.
    */
   maxUsersPerNamespace?: number;

@@ -779,6 +779,14 @@ export interface EtcdQuorumAuth {
    */
   enabled: boolean;
   /**
+   * Whether the operator may send the root password to members that serve without TLS.
+   */
+  allowPlaintext?: boolean;
+  /**
+   * Whether members issue JSON Web Tokens.
+   */
+  jwt?: boolean;
+  /**
    * Which other namespaces may have EtcdUsers for this cluster, and with which keys. EtcdUsers in the cluster's own namespace are always allowed. Narrowing a rule revokes what it no longer allows.
    */
   allowUsers?: EtcdQuorumAuthAllowUser[];

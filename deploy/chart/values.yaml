@@ -46,7 +46,8 @@ crossplane:
 # The etcd image repository, without a tag. Defaults to quay.io/coreos/etcd.
 etcdRepository: ""
 
-# The Kubernetes cluster's DNS domain, used for names in certificates. Defaults to cluster.local.
+# The Kubernetes cluster's DNS domain, used for names in certificates. If empty, they get cluster.local and the detected
+# domain.
 clusterDomain: ""
 
 # Mode of the "baseline" EtcdPolicy, which flags specs that could harm other tenants. Audit warns, Enforce rejects, and

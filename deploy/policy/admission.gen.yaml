@@ -275,20 +275,21 @@ spec:
     - name: secrets
       expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
         variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
+        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
@@ -347,12 +348,18 @@ spec:
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
         (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
         (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+    - name: allowPlaintext
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
+        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
+        (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -610,20 +617,21 @@ spec:
     - name: secrets
       expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
         variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
+        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
@@ -682,12 +690,18 @@ spec:
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
         (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
         (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+    - name: allowPlaintext
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
+        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
+        (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -946,20 +960,21 @@ spec:
     - name: secrets
       expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
         variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
+        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
@@ -1018,12 +1033,18 @@ spec:
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
         (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
         (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+    - name: allowPlaintext
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
+        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
+        (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?

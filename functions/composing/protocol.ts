@@ -55,6 +55,8 @@ export type Condition = {
 };
 
 export type RunFunctionRequest = {
+  /** Not part of the protocol: the server adds the DNS domain of the Kubernetes cluster that it runs in. */
+  readonly clusterDomain?: string | undefined;
   /** When the call arrived, in milliseconds since the epoch. */
   readonly calledAt?: number;
   /** Crossplane expects the same value in the response. */

@@ -54,7 +54,7 @@ describe('names that a ClusterIssuer must not sign', () => {
     const label = fc.oneof(fc.constantFrom('svc', 'pod'), fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/));
     const domain = fc.constantFrom('cluster.local', 'svc.example.com', 'pod');
     fc.assert(
-      fc.property(fc.record({ cluster: label, namespace: label, domain }), (location) => {
+      fc.property(fc.record({ cluster: label, namespace: label, domains: fc.tuple(domain) }), (location) => {
         for (const name of [...peerNames(location).dnsNames, ...serverNames(location, {}).dnsNames]) {
           assert.ok(!isForeignName(name, location.namespace), `${name} in ${location.namespace}`);
         }
@@ -112,7 +112,7 @@ describe("the common name of another namespace's EtcdUser", () => {
     const composite = observedCluster({ tls: { client: { certManager } } } as object);
     const request = { observed: { composite, resources: set ? { [CERTIFICATES_KEY]: { resource: set } } : {} } };
     const { etcdCluster, refusal } = acceptSpec(request, parseCluster(request));
-    const specs = renderCertificateSet(etcdCluster, 'cluster.local')?.spec.certificates.map(({ spec }) => spec) ?? [];
+    const specs = renderCertificateSet(etcdCluster, ['cluster.local'])?.spec.certificates.map(({ spec }) => spec) ?? [];
     return { refusal, specs, names: specs.map((spec) => spec.commonName) };
   };
 

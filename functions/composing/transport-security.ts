@@ -91,11 +91,14 @@ const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
 
 /** Undefined if the spec has no `auth`. */
 export const resolveAuth = (cluster: Cluster): EtcdQuorumAuth | undefined => {
-  const { enabled, rootCredentialsSecretRef, allowUsers, resetRootPasswordOnRestore } = cluster.spec.auth ?? {};
+  const { enabled, rootCredentialsSecretRef, allowUsers, allowPlaintext, jwt, resetRootPasswordOnRestore } =
+    cluster.spec.auth ?? {};
   if (enabled === undefined && rootCredentialsSecretRef === undefined) return undefined;
   return {
     enabled: enabled === true,
     ...(allowUsers === undefined ? {} : { allowUsers }),
+    ...(allowPlaintext === true ? { allowPlaintext } : {}),
+    ...(jwt === undefined ? {} : { jwt: true }),
     ...(resetRootPasswordOnRestore === true ? { resetRootPasswordOnRestore } : {}),
     ...(rootCredentialsSecretRef === undefined ? {} : { rootCredentialsSecretName: rootCredentialsSecretRef.name }),
   };

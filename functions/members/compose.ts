@@ -145,11 +145,22 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
   };
 };
 
+/** The controller still has to log in to members without TLS in order to restart them with it, or to disable auth. */
+const needsPlaintextLogin = (request: RunFunctionRequest): boolean => {
+  const quorum = observedQuorum(request);
+  const isOverTls =
+    quorum?.spec.tls?.client !== undefined &&
+    isConditionTrue(quorum, 'SecurityEnforced') &&
+    quorum.status?.observedGeneration === quorum.metadata?.generation;
+  return quorum?.spec.auth?.allowPlaintext === true && quorum.status?.authEnabled === true && !isOverTls;
+};
+
 const tlsAndAuth = (request: RunFunctionRequest, cluster: Cluster): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
   const tls = resolveTls(cluster);
   const auth = authUntilClosed(request, cluster) ?? resolveAuth(cluster);
   const { maxUsersPerNamespace } = getPolicyResult(request);
-  return omitUndefined({ tls, auth: auth && { ...auth, ...omitUndefined({ maxUsersPerNamespace }) } });
+  const allowPlaintext = needsPlaintextLogin(request) || undefined;
+  return omitUndefined({ tls, auth: auth && { ...auth, ...omitUndefined({ maxUsersPerNamespace, allowPlaintext }) } });
 };
 
 const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
@@ -187,12 +198,14 @@ const memberSpec = (
   rendering: Rendering,
 ): EtcdMemberSpec => {
   const name = slotName(cluster, ordinal);
+  const { jwt } = cluster.spec.auth ?? {};
   return {
     clusterName: cluster.name,
     version: cluster.version,
     storage: { medium: isMemory(cluster) ? 'Memory' : '', ...retentionSettings(cluster) },
     ...memberOptions(cluster, rendering),
     ...memberTls(cluster),
+    ...(jwt && { jwt: { signMethod: jwt.signMethod ?? 'RS256', ...omitUndefined({ ttl: jwt.ttl }) } }),
     template: memberTemplate(cluster, name, imageRepository, rendering),
     ...omitUndefined({ volumeClaimTemplate: volumeClaimTemplate(cluster, name), helperPods: cluster.spec.helperPods }),
   };

@@ -1,6 +1,7 @@
 import type {
   Container,
   HTTPGetAction,
+  KeyToPath,
   PodSpec,
   Probe,
   ResourceRequirements,
@@ -19,6 +20,9 @@ import {
   DATA_MOUNT,
   DATA_VOLUME,
   DEFAULT_IMAGE_REPOSITORY,
+  JWT_KEY_FILE,
+  JWT_MOUNT,
+  JWT_VOLUME,
   LABELS,
   memberSelector,
   NON_ROOT_ID,
@@ -193,6 +197,7 @@ const etcdContainer = (
     ...(cluster.spec.tls?.peer === undefined
       ? []
       : [{ name: PEER_TLS_VOLUME, mountPath: PEER_TLS_MOUNT, readOnly: true }]),
+    ...(cluster.spec.auth?.jwt === undefined ? [] : [{ name: JWT_VOLUME, mountPath: JWT_MOUNT, readOnly: true }]),
   ],
 });
 
@@ -203,10 +208,15 @@ const etcdContainer = (
 const certificateVolumes = (cluster: Cluster): Volume[] => {
   const { client, peer } = resolveTls(cluster) ?? {};
   // Only root and etcd's group may read the files.
-  const volume = (name: string, secretName: string): Volume => ({ name, secret: { secretName, defaultMode: 0o440 } });
+  const volume = (name: string, secretName: string, items?: KeyToPath[]): Volume => ({
+    name,
+    secret: { secretName, defaultMode: 0o440, ...omitUndefined({ items }) },
+  });
+  const jwt = cluster.spec.auth?.jwt?.secretRef;
   return [
     ...(client === undefined ? [] : [volume(CLIENT_TLS_VOLUME, client.serverSecretName)]),
     ...(peer === undefined ? [] : [volume(PEER_TLS_VOLUME, peer.secretName)]),
+    ...(jwt === undefined ? [] : [volume(JWT_VOLUME, jwt.name, [{ key: jwt.key, path: JWT_KEY_FILE }])]),
   ];
 };
 

@@ -9,11 +9,12 @@ import { composeMembers } from './compose.ts';
 
 type Security = Pick<EtcdClusterSpec, 'tls' | 'auth'>;
 
-const rendered = (security: Security): { member: EtcdMember['spec']; quorum: EtcdQuorum['spec'] } => {
+const rendered = (security: Security, quorum?: object): { member: EtcdMember['spec']; quorum: EtcdQuorum['spec'] } => {
   const { desired } = composeMembers({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
     observed: {
       composite: observedCluster(security),
+      ...(quorum && { resources: { quorum: { resource: quorum } } }),
     },
   });
   const resource = (key: string): unknown => desired?.resources?.[key]?.resource;
@@ -106,5 +107,36 @@ describe('member certificates', () => {
     assert.deepEqual(quorum.auth, { enabled: true, rootCredentialsSecretName: 'root' });
     assert.deepEqual(member, without.member);
     assert.deepEqual(rendered({ tls, auth: { enabled: false } }).quorum.auth, { enabled: false });
+  });
+});
+
+describe('authentication', () => {
+  const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
+  const tls = { client: { serverSecretRef: { name: 'mine' } } };
+
+  test('members mount only the key that signs tokens', () => {
+    const { member, quorum } = rendered({ tls, auth: { ...auth, jwt: { secretRef: { name: 'keys', key: 'a.pem' } } } });
+    const { secret } = member.template.spec.volumes?.find(({ name }) => name === 'jwt') ?? {};
+    assert.partialDeepStrictEqual(secret, { secretName: 'keys', items: [{ key: 'a.pem', path: 'key' }] });
+    assert.deepEqual(
+      [mounts(member).jwt, member.jwt, quorum.auth?.jwt],
+      ['/etc/etcd/jwt', { signMethod: 'RS256' }, true],
+    );
+  });
+
+  test('the operator may log in without TLS until all members have it, or authentication is disabled', () => {
+    const before = rendered({ auth: { ...auth, allowPlaintext: true } }).quorum;
+    const allows = (security: Security, spec: object, status: string, authEnabled = true) =>
+      rendered(security, {
+        metadata: { generation: 2 },
+        spec: { ...before, ...spec },
+        status: { observedGeneration: 2, authEnabled, conditions: [{ type: 'SecurityEnforced', status }] },
+      }).quorum.auth?.allowPlaintext;
+    const withTls = { tls: rendered({ tls }).quorum.tls };
+    assert.equal(allows({ tls, auth }, {}, 'True'), true);
+    assert.equal(allows({ tls, auth }, withTls, 'False'), true);
+    assert.equal(allows({ tls, auth }, withTls, 'True'), undefined);
+    assert.equal(allows({ auth: { ...auth, enabled: false } }, {}, 'True'), true);
+    assert.equal(allows({ auth: { ...auth, enabled: false } }, {}, 'True', false), undefined);
   });
 });

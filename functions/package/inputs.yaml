@@ -148,8 +148,8 @@ spec:
               minLength: 1
               maxLength: 253
               description: >-
-                DNS domain of the Kubernetes cluster, for the fully qualified names in certificates. Defaults to
-                cluster.local.
+                DNS domain of the Kubernetes cluster, for the fully qualified names in certificates. If unset, they get
+                cluster.local and the domain that the function's Pod searches.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

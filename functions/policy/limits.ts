@@ -91,7 +91,9 @@ const secretsOfCluster: Values = (spec) => {
     'tls.?client.?gatewayClientSecretRef',
     'tls.?peer.?secretRef',
   ];
-  const secrets = [...named, 'auth.?rootCredentialsSecretRef'].map((secret) => `${spec}.?${secret}.?name`);
+  const secrets = [...named, 'auth.?rootCredentialsSecretRef', 'auth.?jwt.?secretRef'].map(
+    (secret) => `${spec}.?${secret}.?name`,
+  );
   const pullSecrets = `${spec}.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')`;
   return [presentValues(...secrets), pullSecrets, secretsOfStores('EtcdCluster')(spec)].join(' + ');
 };
@@ -277,6 +279,11 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     field: 'spec.auth.allowUsers',
     allows: 'switch',
     values: cluster((spec) => `${spec}.?auth.?allowUsers.orValue([])`),
+  },
+  allowPlaintext: {
+    field: 'spec.auth.allowPlaintext',
+    allows: 'switch',
+    values: cluster((spec) => `[${spec}.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)`),
   },
 };
 

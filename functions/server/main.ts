@@ -1,5 +1,7 @@
 /** Entry point of the function server: parses the flags, listens on the three ports and shuts down on SIGTERM. */
+import { readFile } from 'node:fs/promises';
 import { pino } from 'pino';
+import { clusterDomainOf } from '../../api/util/cluster-domain.ts';
 import { compose } from '../steps.ts';
 import { portOf, serveHealth, serveMetrics } from './health.ts';
 import { listen, listenInsecurely } from './listener.ts';
@@ -11,9 +13,10 @@ import { selfCheck } from './self-check.ts';
 const serve = async (options: Options): Promise<void> => {
   const log = pino({ level: options.debug ? 'debug' : 'info', base: null, timestamp: pino.stdTimeFunctions.isoTime });
   const metrics = createMetrics();
+  const clusterDomain = await readFile('/etc/resolv.conf', 'utf8').then(clusterDomainOf, () => undefined);
   const listenerOptions = {
     address: options.address,
-    run: createRunner(compose, log, metrics),
+    run: createRunner((request) => compose({ ...request, clusterDomain }), log, metrics),
     maxReceiveBytes: options.maxReceiveBytes,
     log,
     metrics,

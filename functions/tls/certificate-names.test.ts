@@ -21,7 +21,7 @@ const domain = fc.oneof(
   fc.constant('cluster.local'),
   fc.array(label(20), { minLength: 1, maxLength: 4 }).map((labels) => labels.join('.')),
 );
-const location = fc.record({ cluster, namespace, domain });
+const location = fc.record({ cluster, namespace, domains: fc.array(domain, { minLength: 1, maxLength: 2 }) });
 const ordinal = fc.nat({ max: 30 });
 const token = fc.stringMatching(/^[a-z0-9]{5}$/);
 
@@ -42,7 +42,7 @@ describe('certificate names', () => {
         const peer = hostOf(peerURL(at.cluster, at.namespace, incarnation, 'https'));
         const client = hostOf(clientURL(at.cluster, at.namespace, incarnation, 'https'));
         for (const names of [peerNames(at), serverNames(at, {})]) {
-          for (const name of [host, peer, client, `${host}.${at.domain}`]) assert.ok(covers(names, name), name);
+          for (const name of [host, peer, client, `${host}.${at.domains.at(-1)}`]) assert.ok(covers(names, name), name);
         }
       }),
     );
@@ -54,7 +54,7 @@ describe('certificate names', () => {
         const names = serverNames(at, {});
         for (const service of [clientServiceName(at.cluster), peerServiceName(at.cluster)]) {
           const short = `${service}.${at.namespace}`;
-          for (const name of [service, short, `${short}.svc`, `${short}.svc.${at.domain}`]) {
+          for (const name of [service, short, `${short}.svc`, `${short}.svc.${at.domains.at(-1)}`]) {
             assert.ok(covers(names, name), name);
           }
         }

@@ -8,23 +8,23 @@ import { clientServiceName, MAX_COMMON_NAME_LENGTH, peerServiceName } from '../.
 type ClusterLocation = {
   readonly cluster: string;
   readonly namespace: string;
-  /** The DNS domain of the Kubernetes cluster. */
-  readonly domain: string;
+  /** The DNS domains of the Kubernetes cluster, the configured one first. */
+  readonly domains: readonly string[];
 };
 
 type Extra = { readonly dnsNames?: readonly string[]; readonly ipAddresses?: readonly string[] };
 
 export type CertificateNames = { readonly dnsNames: string[]; readonly ipAddresses?: string[] };
 
-const memberWildcards = ({ cluster, namespace, domain }: ClusterLocation): string[] => {
+const memberWildcards = ({ cluster, namespace, domains }: ClusterLocation): string[] => {
   const name = `*.${peerServiceName(cluster)}.${namespace}.svc`;
-  return [name, `${name}.${domain}`];
+  return [name, ...domains.map((domain) => `${name}.${domain}`)];
 };
 
 /** The names that resolve to a Service from any namespace. */
-const serviceNames = (service: string, { namespace, domain }: ClusterLocation): string[] => [
+const serviceNames = (service: string, { namespace, domains }: ClusterLocation): string[] => [
   `${service}.${namespace}.svc`,
-  `${service}.${namespace}.svc.${domain}`,
+  ...domains.map((domain) => `${service}.${namespace}.svc.${domain}`),
 ];
 
 export const serverNames = (location: ClusterLocation, extra: Extra): CertificateNames => {

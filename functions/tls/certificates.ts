@@ -35,8 +35,8 @@ import { CERTIFICATE } from './cert-manager.ts';
 import { anonymousClientNames, memberCommonName, peerNames, serverNames } from './certificate-names.ts';
 
 /** Undefined if cert-manager has nothing to issue. The result is deterministic and does not change on renewal. */
-export const renderCertificateSet = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
-  const certificates = renderCertificates(cluster, domain);
+export const renderCertificateSet = (cluster: Cluster, domains: readonly string[]): EtcdCertificateSet | undefined => {
+  const certificates = renderCertificates(cluster, domains);
   if (certificates.length === 0) return undefined;
   return {
     apiVersion: API_VERSION,
@@ -50,7 +50,7 @@ export const renderCertificateSet = (cluster: Cluster, domain: string): EtcdCert
   };
 };
 
-const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSetCertificate[] => {
+const renderCertificates = (cluster: Cluster, domains: readonly string[]): EtcdCertificateSetCertificate[] => {
   const certificates: EtcdCertificateSetCertificate[] = [];
   const add = (purpose: CertificatePurpose, spec: CertificateRequest): void => {
     certificates.push({
@@ -59,7 +59,7 @@ const renderCertificates = (cluster: Cluster, domain: string): EtcdCertificateSe
       spec: certificateSpec(cluster, purpose, spec),
     });
   };
-  const location = { cluster: cluster.name, namespace: cluster.namespace, domain };
+  const location = { cluster: cluster.name, namespace: cluster.namespace, domains };
   const client = cluster.spec.tls?.client?.certManager;
   const consumer = client?.consumer === undefined ? undefined : (client.consumer.commonName ?? cluster.name);
   // Members have no common name by default, because etcd with auth enabled treats it as a user name, and their

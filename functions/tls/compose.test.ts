@@ -39,6 +39,7 @@ type Environment = {
   certManager?: object[];
   observed?: Record<string, object>;
   input?: object;
+  clusterDomain?: string;
 };
 
 const required = (certManager: object[] | undefined): Pick<RunFunctionRequest, 'requiredResources'> =>
@@ -49,8 +50,9 @@ const resources = (observed: Record<string, object> | undefined) =>
   Object.fromEntries(Object.entries(observed ?? {}).map(([key, resource]) => [key, { resource }]));
 
 /** Runs the Tls step for an EtcdCluster. */
-const composed = ({ tls, status, certManager, observed, input }: Environment): RunFunctionResponse =>
+const composed = ({ tls, status, certManager, observed, input, clusterDomain }: Environment): RunFunctionResponse =>
   composeTls({
+    clusterDomain,
     input: { apiVersion: INPUT_API_VERSION, kind: 'Tls', ...input },
     observed: {
       composite: observedCluster(omitUndefined({ tls }), status),
@@ -177,6 +179,15 @@ describe('certificates requested from cert-manager', () => {
     assert.partialDeepStrictEqual(peer({}).privateKey, { algorithm: 'ECDSA', size: 256 });
     assert.partialDeepStrictEqual(peer({ algorithm: 'RSA' }).privateKey, { algorithm: 'RSA', size: 2048 });
     assert.partialDeepStrictEqual(peer({ algorithm: 'RSA', size: 4096 }).privateKey, { algorithm: 'RSA', size: 4096 });
+  });
+
+  test('a detected DNS domain is added to the default, but not to a configured one', () => {
+    const domains = (input: object) =>
+      certificate(composed({ tls: MUTUAL, input, clusterDomain: 'cozy.local' }), 'demo-peer').dnsNames?.flatMap(
+        (name) => /^\*.*\.svc\.(.+)/.exec(name)?.[1] ?? [],
+      );
+    assert.deepEqual(domains({}), ['cluster.local', 'cozy.local']);
+    assert.deepEqual(domains({ clusterDomain: 'corp.test' }), ['corp.test']);
   });
 
   test('an invalid DNS domain is rejected, because every certificate would contain it', () => {
@@ -356,7 +367,7 @@ describe('common names', () => {
       assert.match(commonName ?? '', /^\*\.demo\.[-a-z]+\.svc$/);
       assert.equal(commonName, dnsNames?.[0]);
     }
-    const long = { cluster: 'c'.repeat(40), namespace: 'n'.repeat(40), domain: 'cluster.local' };
+    const long = { cluster: 'c'.repeat(40), namespace: 'n'.repeat(40), domains: ['cluster.local'] };
     assert.equal(memberCommonName(long), 'localhost');
     assert.equal(memberCommonName(long, 'localhost'), '127.0.0.1');
   });
@@ -395,6 +406,13 @@ describe('the Exposed condition', () => {
 
   test('is not set without TLS, because the spec requests no protection', () => {
     assert.equal(exposedCondition({}), 'none');
+  });
+
+  test('is True while passwords are sent in plaintext', () => {
+    assert.match(
+      exposedCondition({ auth: { ...auth, allowPlaintext: true } }),
+      /^True PasswordsInPlaintext .*port 2380/,
+    );
   });
 
   test('is True with auth but no peer TLS, and explains the fix', () => {

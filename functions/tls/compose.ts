@@ -19,7 +19,7 @@ import { exposedCondition } from './exposed.ts';
 export const composeTls: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
   const { etcdCluster: cluster } = acceptSpec(request, parseCluster(request));
-  const set = renderCertificateSet(cluster, clusterDomain(request));
+  const set = renderCertificateSet(cluster, clusterDomains(request));
   const consumer = certificateName(cluster.name, 'consumer');
   const hasConsumer = set?.spec.certificates.some(({ name }) => name === consumer) === true;
   const conditions = [
@@ -58,13 +58,15 @@ const certificateSet = (request: RunFunctionRequest, resource: EtcdCertificateSe
 /** The usual cluster domain. Members can still connect to each other if the real one differs; see `peerNames`. */
 const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 
-const clusterDomain = (request: RunFunctionRequest): string => {
-  const domain = stepInput(request).clusterDomain ?? DEFAULT_CLUSTER_DOMAIN;
+/** A detected domain is added to the default, so that certificates keep the names that they were first issued with. */
+const clusterDomains = (request: RunFunctionRequest): readonly string[] => {
+  const domain = stepInput(request).clusterDomain;
+  if (domain === undefined) return [DEFAULT_CLUSTER_DOMAIN, request.clusterDomain ?? DEFAULT_CLUSTER_DOMAIN];
   if (
     typeof domain === 'string' &&
     /^([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(domain)
   ) {
-    return domain;
+    return [domain];
   }
   throw new RenderError(
     `the step's input.clusterDomain is ${formatValue(domain)}; set it to the DNS domain of the Kubernetes cluster, such as ` +

@@ -25,6 +25,15 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
   return [
+    ...(spec.auth?.enabled === true && client === undefined
+      ? [
+          {
+            reason: 'PasswordsInPlaintext',
+            message:
+              'Passwords, tokens and data cross the network unencrypted, as spec.auth.allowPlaintext permits. Add spec.tls.client',
+          } as const,
+        ]
+      : []),
     ...(spec.auth?.enabled === true && peer === undefined
       ? [
           {
@@ -60,9 +69,16 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
   ];
 };
 
-/** Undefined without TLS, where the spec requests no protection. TLS cannot be removed, so this never goes stale. */
+/** Undefined if the spec has never requested any protection. Crossplane would keep the last value of the condition. */
 export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
-  if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
+  const { tls, auth } = cluster.spec;
+  if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) {
+    const wasReported = findCondition(request.observed?.composite?.resource, 'Exposed') !== undefined;
+    const message = 'The spec requests neither TLS nor authentication.';
+    return wasReported
+      ? { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason, message }
+      : undefined;
+  }
   const quorum = observedQuorum(request);
   const enforced = findCondition(quorum, 'SecurityEnforced');
   const gaps = [...findGaps(cluster), ...(enforced?.status === 'False' ? [enforced] : [])];

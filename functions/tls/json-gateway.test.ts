@@ -28,7 +28,7 @@ const withClientIssuer = (issuer: Issuer | undefined) =>
 
 const requested = (issuer: Issuer | undefined) => {
   const cluster = withClientIssuer(issuer);
-  const { certificates = [] } = renderCertificateSet(cluster, 'cluster.local')?.spec ?? {};
+  const { certificates = [] } = renderCertificateSet(cluster, ['cluster.local'])?.spec ?? {};
   const spec = certificates.find(({ name }) => name === 'demo-json-gateway')?.spec;
   assert.equal(resolveTls(cluster)?.client?.gatewayClientSecretName, spec?.secretName);
   return spec;
@@ -63,7 +63,7 @@ test('the EtcdCertificateSet is ready without it', () => {
     observed: {
       composite: {
         resource:
-          renderCertificateSet(withClientIssuer({ name: 'clients', kind: 'ClusterIssuer' }), 'cluster.local') ?? {},
+          renderCertificateSet(withClientIssuer({ name: 'clients', kind: 'ClusterIssuer' }), ['cluster.local']) ?? {},
       },
       resources: { 'demo-server': ready, 'demo-operator-client': ready },
     },

@@ -256,7 +256,7 @@ const GROUPS = [
     page: DELETION,
   },
   {
-    reasons: ['TlsRemovalRefused', 'NamesRefused', 'IssuerShared', 'PeersUnprotected'],
+    reasons: ['TlsRemovalRefused', 'NamesRefused', 'IssuerShared', 'PeersUnprotected', 'PasswordsInPlaintext'],
     suggest: editField(FIELD),
     page: TLS,
   },

@@ -5,6 +5,7 @@ import { applyMergePatch } from '../util/merge-patch.ts';
 import { type Migration, type Mode, type Plan, recordName, type Source } from './core/migration.ts';
 import { distinct, find, type Id, type Json, type Manifest, type Objects, title, toObject } from './core/objects.ts';
 import { createdBy, plannedSpec } from './core/plan.ts';
+import { describeScript } from './core/preparation.ts';
 import type { Outcome } from './core/step.ts';
 
 export type ClusterReport = {
@@ -39,10 +40,13 @@ const applySteps = (plan: Plan, spec: Json, mode: Mode): string[] => [
   'Let the operator check the cluster, and go back if a check fails.',
   ...listing('Protect from deletion:', plan.kept),
   ...plan.helmReleases.map((name) => `Mark them as kept in the stored manifest of Helm release ${name}.`),
+  ...(plan.scripts ?? []).map(
+    (one) => `Turn off the ${describeScript(one)} of StatefulSet ${plan.name}, which restarts its Pods one at a time.`,
+  ),
   ...(spec.backup === undefined ? [] : ['Take a snapshot.']),
   ...listing('Switch the selector of', plan.services),
   mode === 'InPlace'
-    ? `Adopt ${pluralize(plan.pods.length, 'member')} without a restart.`
+    ? `Adopt ${pluralize(plan.pods.length, 'member')} without a${plan.scripts === undefined ? '' : ' further'} restart.`
     : 'Add new members, then remove the old ones.',
   ...listing('Delete', plan.retired),
   ...(mode === 'Join' ? cleanUpSteps(plan) : []),
@@ -53,6 +57,7 @@ const undoSteps = (plan: Plan): string[] => [
   'Withdraw the confirmation, so that any new members leave.',
   ...listing('Delete', createdBy(plan)),
   ...listing('Restore', [...('undo' in plan.cluster ? [plan.cluster] : []), ...plan.kept, ...plan.retired]),
+  ...(plan.scripts === undefined ? [] : [`Restore the scripts of StatefulSet ${plan.name}, which restarts its Pods.`]),
 ];
 
 /** Metadata by which a tool claims an object. */

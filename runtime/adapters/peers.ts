@@ -8,6 +8,11 @@ import { contextOptions } from './tls-context.ts';
 
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
 
+import { existsSync, readFileSync } from 'node:fs';
+import { clusterDomainOf } from '../../api/util/cluster-domain.ts';
+
+const RESOLV_CONF = '/etc/resolv.conf';
+
 /**
  * The names that a Pod in `namespace` would look up for `host`, given its search domains. Undefined if `resolvConf` is
  * not a Pod's.
@@ -24,9 +29,12 @@ export const expandSearchDomains = (
   return [...domains.map((domain) => `${host}.${domain}`), host];
 };
 
+export const readClusterDomain = (): string | undefined =>
+  existsSync(RESOLV_CONF) ? clusterDomainOf(readFileSync(RESOLV_CONF, 'utf8')) : undefined;
+
 /** Avoids `dns.lookup`, which cannot be cancelled, so one tenant's slow lookups would delay everyone else's. */
 const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) => {
-  const names = expandSearchDomains(await readFile('/etc/resolv.conf', { encoding: 'utf8', signal }), host, namespace);
+  const names = expandSearchDomains(await readFile(RESOLV_CONF, { encoding: 'utf8', signal }), host, namespace);
   if (names === undefined || isIP(host) !== 0) return false;
   const resolver = new Resolver();
   const cancel = (): void => resolver.cancel();

@@ -237,6 +237,8 @@ type Settings = {
   /** The controller's own image, from which seed Pods run the agent. */
   readonly agentImage: string | undefined;
   readonly installation: Installation;
+  /** The DNS domain of the Kubernetes cluster. Unset outside a Pod. */
+  readonly clusterDomain?: string | undefined;
   /** The API server's URL, for span attributes. */
   readonly apiServer?: string | undefined;
   /** The node failure timeouts. Unset if the defaults apply. */

@@ -29,6 +29,8 @@ export type Memory = {
    * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
    */
   readonly authStatusCache: Map<string, { readonly at: number; readonly enabled: boolean }>;
+  /** The takeovers, by `clusterKey`, whose old members are verified by their fully qualified names. */
+  readonly fullNames: Set<string>;
   /**
    * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
    * arrives, so without this set a rollout would see every member serving and restart the next one too early.
@@ -45,12 +47,14 @@ export const createMemory = (): Memory => ({
   latencies: new Map(),
   unresponsive: new Map(),
   authStatusCache: new Map(),
+  fullNames: new Set(),
   deleted: new Set(),
   earlyVolumeFailedAt: new WeakMap(),
 });
 
-export const forgetCluster = ({ lastSeen, histories, latencies, authStatusCache }: Memory, key: string): void => {
-  for (const byCluster of [lastSeen, histories, latencies, authStatusCache]) byCluster.delete(key);
+export const forgetCluster = (memory: Memory, key: string): void => {
+  const { lastSeen, histories, latencies, authStatusCache, fullNames } = memory;
+  for (const byCluster of [lastSeen, histories, latencies, authStatusCache, fullNames]) byCluster.delete(key);
 };
 
 const MAX_TRACKED_DELETIONS = 2_000;

@@ -30,12 +30,13 @@ const hashOf = (select: (spec: EtcdMember['spec']) => unknown): Hash => {
  * Pods carry this hash, so upgrading the operator would restart the members of every cluster. Include a new field only
  * when it is set.
  */
-export const templateHash: Hash = hashOf(({ template: { spec, metadata }, options, version, tls }) => ({
+export const templateHash: Hash = hashOf(({ template: { spec, metadata }, options, version, tls, jwt }) => ({
   spec,
   metadata,
   options,
   version,
   tls,
+  ...(jwt && { jwt }),
 }));
 
 /**

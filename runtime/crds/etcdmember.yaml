@@ -280,6 +280,14 @@ spec:
                       description: >-
                         Detail of the metrics of members. Defaults to basic. extensive adds the histogram
                         grpc_server_handling_seconds for each gRPC method.
+                    heartbeatIntervalMilliseconds:
+                      type: integer
+                      format: int64
+                      minimum: 50
+                      maximum: 500
+                      description: >-
+                        How often the leader contacts the other members. Defaults to 100. A value above a fifth of
+                        electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
                 derivedQuota:
                   type: boolean
                   description: >-
@@ -304,6 +312,13 @@ spec:
                       description: Peer certificate. If unset, members communicate in plaintext.
                       properties:
                         secretName: {type: string, maxLength: 253, description: 'Secret with tls.crt, tls.key and ca.crt.'}
+                jwt:
+                  type: object
+                  required: [signMethod]
+                  description: How the member signs tokens with the key that the template mounts. If unset, it issues simple tokens.
+                  properties:
+                    signMethod: {type: string, pattern: '^[A-Z]{2}[0-9]{3}$', description: Signature algorithm.}
+                    ttl: {type: string, maxLength: 20, pattern: '^[0-9smh]+$', description: How long a token is valid.}
                 template:
                   type: object
                   description: >-

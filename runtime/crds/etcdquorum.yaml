@@ -357,6 +357,8 @@ spec:
                   description: etcd authentication. Disabled if unset.
                   properties:
                     enabled: {type: boolean, description: Whether clients must authenticate.}
+                    allowPlaintext: {type: boolean, description: Whether the operator may send the root password to members that serve without TLS.}
+                    jwt: {type: boolean, description: Whether members issue JSON Web Tokens.}
                     allowUsers:
                       type: array
                       maxItems: 16

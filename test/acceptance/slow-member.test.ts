@@ -1,7 +1,7 @@
 /** A member whose disk is slow or hangs loses leadership and new clients, and gets the clients back afterwards. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { run } from '../../scripts/lib/command.ts';
 import { median } from '../bench/cluster.ts';
 import { put, watchReadyEndpoints, writer } from '../e2e/client.ts';
 import { condition, etcdCluster, getCluster, podOf, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
@@ -55,8 +55,10 @@ for (const [title, delayMs, pattern] of [
       assert.ok(message.startsWith(`${leader}: `), message);
       t.diagnostic(message);
       const explain = [pluginEntry, '--kubeconfig', ns.cluster.kubeconfigPath, '-n', ns.namespace, 'explain', 'demo'];
-      const output = await run([process.execPath, ...explain]).catch((error) => error.stdout);
-      assert.match(output, /docs\/runbooks\/(slow-disk|pod-not-running)/);
+      assert.match(
+        spawnSync(process.execPath, explain, { encoding: 'utf8' }).stdout,
+        /docs\/runbooks\/(slow-disk|pod-not-running)/,
+      );
 
       await heal();
       const healed = performance.now();

@@ -310,6 +310,14 @@ const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
     observe: async ({ admin }) => Number((await admin.leaseClient.leaseGrant({ TTL: 1 })).TTL),
     cases: [[{ electionTimeoutMilliseconds: 2_000 }, 3]],
   },
+  heartbeatIntervalMilliseconds: {
+    observe: async ({ etcd }) =>
+      JSON.parse(await etcd.waitForLine(/"msg":"starting an etcd server"/))['heartbeat-interval'],
+    cases: [
+      [{ heartbeatIntervalMilliseconds: 500, electionTimeoutMilliseconds: 2_500 }, '500ms'],
+      [{ heartbeatIntervalMilliseconds: 500 }, '200ms'],
+    ],
+  },
   maxTxnOps: {
     observe: ({ admin }) =>
       firstRejected([3, 4, 128, 129, 200, 201], /too many operations/, (length) =>

@@ -37,7 +37,7 @@ async function startMember(
 ) {
   await using stack = new AsyncDisposableStack();
   const bench = stack.use(await EtcdWorkbench.open());
-  const commonName = memberCommonName({ cluster: 'demo', namespace: 'team-a', domain: 'cluster.local' });
+  const commonName = memberCommonName({ cluster: 'demo', namespace: 'team-a', domains: ['cluster.local'] });
   const server = issue({ subject: 'server', commonName, issuer: serverCA, usages, dnsNames: [HOST] });
   await bench.write(server.certificate, 'tls.crt');
   await bench.write(server.key, 'tls.key');

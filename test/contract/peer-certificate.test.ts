@@ -23,7 +23,7 @@ const ca = issue({ subject: 'shared', isCA: true });
  * address.
  */
 const peerCertificateFor = (cluster: string, namespace: string): Identity => {
-  const { dnsNames } = peerNames({ cluster, namespace, domain: 'cluster.local' });
+  const { dnsNames } = peerNames({ cluster, namespace, domains: ['cluster.local'] });
   return issue({
     subject: '',
     issuer: ca,

@@ -12,7 +12,7 @@ import { createDataHashProbe } from '../../runtime/controllers/hash-check/data-h
 import { createMemory } from '../../runtime/controllers/memory.ts';
 import { createReconciler } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
-import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
+import { fixedHash, restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { EtcdClients, EtcdMembership } from '../../runtime/ports/etcd.ts';
 import { type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
@@ -69,7 +69,7 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
       .replaceAll('00000000-0000-', `${String(n).padStart(8, '0')}-0000-`)
       .replaceAll('10.64.0.', `10.${100 + (n >> 8)}.${n & 255}.`);
   for (let n = 0; n < CLUSTERS; n += 1) {
-    const hashes = new Map<string, { readonly template: string; readonly restart: string }>();
+    const hashes = new Map<string, { readonly template: string; readonly restart: string; readonly fixed: string }>();
     for (const template of templates) {
       const object = JSON.parse(renamed(template.text, n)) as Obj;
       uid = object.metadata.uid;
@@ -79,12 +79,17 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
       };
       if (object.kind === 'EtcdMember') {
         const { spec } = object as unknown as { spec: Parameters<typeof templateHash>[0] };
-        hashes.set(object.metadata.name, { template: templateHash(spec), restart: restartHash(spec) });
+        hashes.set(object.metadata.name, {
+          template: templateHash(spec),
+          restart: restartHash(spec),
+          fixed: fixedHash(spec),
+        });
       }
       if (object.kind === 'Pod' && annotations !== undefined) {
-        const { template: hash = '', restart = '' } = hashes.get(labels?.[LABELS.member] ?? '') ?? {};
+        const { template: hash = '', restart = '', fixed = '' } = hashes.get(labels?.[LABELS.member] ?? '') ?? {};
         annotations[ANNOTATIONS.template] = hash;
         annotations[ANNOTATIONS.restart] = restart;
+        annotations[ANNOTATIONS.fixed] = fixed;
       }
       store.put(template.resource, object as unknown as JsonObject);
     }

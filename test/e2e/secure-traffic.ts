@@ -7,7 +7,7 @@ import type { Secret } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, connectionConfigMapName, PORTS, TLS_FILES } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
-import { EtcdError, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
+import { type EtcdAuth, EtcdError, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../runtime/ports/secrets.ts';
 import { type WriteStats, watchReadyEndpoints } from './client.ts';
 import { eventually, notYet } from './eventually.ts';
@@ -47,6 +47,7 @@ export type SecureOptions = {
   readonly tryMs?: number;
   /** Defaults to the cluster's client Service. */
   readonly service?: string | undefined;
+  readonly auth?: EtcdAuth | undefined;
 };
 
 const READ_BACK_MS = 20_000;
@@ -64,7 +65,7 @@ const serviceHost = (ns: TestNamespace, cluster: string): string => `${clientSer
 export const secureTraffic = async (
   ns: TestNamespace,
   cluster: string,
-  { transports, everyMs, fresh, prefix, timeoutMs = 5_000, tryMs = 2_000, service }: SecureOptions,
+  { transports, everyMs, fresh, prefix, timeoutMs = 5_000, tryMs = 2_000, service, auth }: SecureOptions,
 ): Promise<SecureTraffic> => {
   const open = await watchReadyEndpoints(ns, cluster, service);
   const kept = new Map<string, EtcdMemberClient>();
@@ -82,7 +83,7 @@ export const secureTraffic = async (
   const schemeOf = (transport: Transport): 'http' | 'https' => (transport === undefined ? 'http' : 'https');
   const dial = (ip: string, transport: Transport): EtcdMemberClient => {
     const url = `${schemeOf(transport)}://${ip.includes(':') ? `[${ip}]` : ip}:${PORTS.client}`;
-    return createMemberClient({ url, ...omitUndefined({ tls: transport }) });
+    return createMemberClient({ url, ...omitUndefined({ tls: transport, auth }) });
   };
 
   /** Tries one member with one transport. Closes the client after an error to avoid gRPC's reconnect backoff. */

@@ -92,9 +92,12 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
   ],
   [
     'auth',
-    [['/{namespace}/'], ['/{namespace}/', '/shared/']].map((prefixes) => ({
-      allowUsers: [{ namespaceSelector: { matchLabels: { etcd: 'shared' } }, prefixes }],
-    })),
+    [
+      ...[['/{namespace}/'], ['/{namespace}/', '/shared/']].map((prefixes) => ({
+        allowUsers: [{ namespaceSelector: { matchLabels: { etcd: 'shared' } }, prefixes }],
+      })),
+      { allowPlaintext: true, jwt: { secretRef: { name: 'tokens', key: 'key' } } },
+    ],
   ],
   ['imagePullSecrets', [[{ name: 'pull' }], [{ name: 'etcd-pull' }]]],
   [
@@ -125,6 +128,7 @@ export const SETTINGS: { readonly [Name in LimitName]: readonly unknown[] } = {
   serviceTypes: [['LoadBalancer'], []],
   serviceAnnotations: [['dns.example/*'], []],
   allowUsers: [false],
+  allowPlaintext: [false],
   secrets: [['etcd-*'], []],
   storeEndpoints: [['https://s3.example']],
   ifBackupExists: [['Restore', 'Wait'], []],

@@ -42,7 +42,7 @@ export type ObservedOperator = {
   /** The operator's kinds that the API server does not serve. */
   readonly missingKinds: Read<readonly string[]>;
   /** The domain that certificates are issued for. Known but undefined if there is no Composition for EtcdClusters. */
-  readonly composition: Read<{ readonly clusterDomain: string } | undefined>;
+  readonly composition: Read<{ readonly clusterDomain?: string } | undefined>;
   readonly function: Read<ObservedFunction | undefined>;
   readonly runtime: Read<ObservedDeployment | undefined>;
   readonly runtimeSeenAt: Read<string | undefined>;

@@ -154,17 +154,18 @@ const storageChecks = ({ storageClasses, zones }: ObservedPrerequisites): Check[
   ];
 };
 
-const DEFAULT_DOMAIN = 'cluster.local';
-
 const domainCheck = ({ domain }: ObservedPrerequisites, operator: ObservedOperator | undefined): Check =>
   check('DNS domain', domain, (found) => {
-    const set = operator === undefined ? DEFAULT_DOMAIN : ifKnown(operator.composition)?.clusterDomain;
-    if (found === undefined) return good(`not found in the CoreDNS configuration; assuming ${set ?? DEFAULT_DOMAIN}`);
+    const set = operator && ifKnown(operator.composition)?.clusterDomain;
+    if (found === undefined)
+      return good(
+        `not found in the CoreDNS configuration; ${set === undefined ? 'the operator detects it' : `assuming ${set}`}`,
+      );
     return set === undefined || set === found
       ? good(found)
       : warning(
           `the cluster domain is ${found}, but certificates are issued for ${set}`,
-          `set the chart value clusterDomain: ${found}. See docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
+          `remove the chart value clusterDomain, or set it to ${found}. See docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
         );
   });
 

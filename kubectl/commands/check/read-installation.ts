@@ -163,10 +163,10 @@ const KINDS = [certificateSets, ...Object.values(resources)].filter(({ group }) 
 const missingKinds = ({ resources: served }: { readonly resources: readonly { readonly name: string }[] }): string[] =>
   KINDS.flatMap(({ plural, kind }) => (served.some(({ name }) => name === plural) ? [] : [kind]));
 
-const clusterComposition = (found: readonly Composition[]): { readonly clusterDomain: string } | undefined => {
+const clusterComposition = (found: readonly Composition[]): { readonly clusterDomain?: string } | undefined => {
   const own = found.find(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
   const tls = own === undefined ? undefined : operatorSteps(own)?.find(({ kind }) => kind === 'Tls');
-  return own === undefined ? undefined : { clusterDomain: String(tls?.clusterDomain ?? 'cluster.local') };
+  return own && (tls?.clusterDomain === undefined ? {} : { clusterDomain: String(tls.clusterDomain) });
 };
 
 /**

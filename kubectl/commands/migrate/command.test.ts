@@ -311,6 +311,44 @@ describe('kubectl etcd migrate', () => {
     }
   });
 
+  it('keeps the plaintext logins and tokens of a default Bitnami release, but only if it is named', async () => {
+    const { output } = await (await worldWith(SETUPS.defaultBitnami)).run({ skipBackup: true });
+    assert.match(output, /Refused.*auth.allowPlaintext.*by name/s);
+    assert.deepEqual(specOf(await migrated([SETUPS.defaultBitnami])).auth, {
+      enabled: true,
+      allowPlaintext: true,
+      rootCredentialsSecretRef: { name: 'mydb-new-root' },
+      jwt: { secretRef: { name: 'mydb-jwt', key: 'jwt-token.pem' }, signMethod: 'ES256', ttl: '30m' },
+    });
+  });
+
+  it("turns off Bitnami's scripts one rollout at a time, before it confirms the takeover", async () => {
+    const world = await worldWith(SETUPS.defaultBitnami);
+    const state = () => {
+      const { command, lifecycle } = world.get('statefulSet', 'mydb')?.spec?.template.spec?.containers[0] ?? {};
+      return [command?.at(-1), lifecycle, specOf(world).takeover?.clusterID];
+    };
+    // The protection changes only metadata, which needs no rollout.
+    world.rollsOut = false;
+    assert.equal((await world.apply()).stage, 'Running');
+    assert.deepEqual(state(), [undefined, undefined, undefined]);
+    world.rollsOut = true;
+    assert.equal((await world.apply()).stage, 'Done');
+    assert.deepEqual(state(), ['etcd', undefined, CLUSTER_ID]);
+  });
+
+  it('restarts no single Bitnami member without a preStop hook', async () => {
+    const env = [{ name: 'BITNAMI_DEBUG', value: 'false' }];
+    const world = await worldWith((w) => SETUPS.defaultBitnami(w, { env, lifecycle: undefined }));
+    world.set('statefulSet', 'mydb', { spec: { replicas: 1 } });
+    for (const pod of PODS.slice(1)) world.remove('pod', pod);
+    const { stage, steps } = await world.apply({ apply: false });
+    assert.deepEqual(
+      [stage, steps?.filter((step) => /restart/.test(step))],
+      ['Planned', ['Adopt 1 member without a restart.']],
+    );
+  });
+
   it("requires that Bitnami's password variable is hidden from etcd", async () => {
     const env = [
       { name: 'BITNAMI_DEBUG', value: 'false' },
@@ -320,7 +358,7 @@ describe('kubectl etcd migrate', () => {
     const release =
       (...command: string[]): Setup =>
       (w) =>
-        installRelease(w, bitnami(w, 'simple', { env, command }));
+        installRelease(w, bitnami(w, { container: { env, command } }));
     assert.match(String((await (await worldWith(release('etcd'))).apply()).says), /to its log/);
     assert.ok(specOf(await migrated([release('env', '-u', 'ETCD_ROOT_PASSWORD', 'etcd')])).auth?.enabled);
   });
@@ -423,8 +461,16 @@ describe('kubectl etcd migrate', () => {
     [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
     [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
     [
-      /preparing-a-bitnami-release.*auth.token.type=simple/,
-      [(w) => installRelease(w, bitnami(w, 'jwt,ttl=10m', { command: undefined }))],
+      /sets its own command.*preparing-a-bitnami-release/,
+      [(w) => SETUPS.defaultBitnami(w, { command: ['/start.sh'] })],
+    ],
+    [
+      /does not update all its Pods/,
+      [SETUPS.defaultBitnami, (w) => w.set('statefulSet', 'mydb', { spec: { updateStrategy: { type: 'OnDelete' } } })],
+    ],
+    [
+      /private key that does not come from a Secret/,
+      [(w) => SETUPS.defaultBitnami(w, { volumeMounts: [{ name: 'mydb', mountPath: '/opt/bitnami/etcd/secrets' }] })],
     ],
     [/Authentication is on without client TLS/, [SETUPS.plain], { rootWithoutPassword: true }],
     [

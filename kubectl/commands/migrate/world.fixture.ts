@@ -48,6 +48,7 @@ export class World implements Site {
   blocked: string | undefined;
   denied: string | undefined;
   hasCertManager = true;
+  rollsOut = true;
   #now = NOW;
 
   list<K extends Kind>(kind: K): Live<K>[] {
@@ -162,6 +163,11 @@ export class World implements Site {
   tick(): void {
     this.#now += 5_000;
     this.#issue();
+    for (const { metadata, spec } of this.list('statefulSet').filter(() => this.rollsOut))
+      if (spec?.template.spec?.volumes?.some(({ name }) => name === 'mydb-jwt'))
+        this.set('statefulSet', metadata.name, {
+          status: { observedGeneration: metadata.generation, readyReplicas: spec.replicas },
+        });
     for (const cluster of this.list('cluster')) this.#operate(cluster);
   }
 
@@ -199,8 +205,11 @@ export class World implements Site {
     );
   }
 
-  /** Runs with `--apply --yes --skip-backup -o json`, and returns the report about `mydb`. */
-  async apply(options: Json = {}, name?: string): Promise<ClusterReport & { readonly code: number }> {
+  /** Runs with `--apply --yes --skip-backup -o json`, and returns the report about `mydb`. Names it if it must. */
+  async apply(
+    options: Json = {},
+    name: string | undefined = this.get('secret', 'mydb-jwt') && 'mydb',
+  ): Promise<ClusterReport & { readonly code: number }> {
     const { code, output } = await this.run(
       { apply: true, yes: true, skipBackup: true, ...options },
       { output: 'json' },
@@ -213,7 +222,7 @@ export class World implements Site {
   /** Every object except the operator's, without what the API server assigns. */
   state(): Json {
     const isNoise = (key: string, value: unknown): boolean =>
-      ['uid', 'resourceVersion', 'generation', 'managedFields'].includes(key) ||
+      ['uid', 'resourceVersion', 'generation', 'observedGeneration', 'managedFields'].includes(key) ||
       (key === 'annotations' && JSON.stringify(value) === '{}');
     const entries = ALL_KINDS.filter((kind) => kind !== 'quorum').flatMap((kind) =>
       this.list(kind).map((one) => [`${kind}/${one.metadata.name}`, one]),
@@ -237,10 +246,20 @@ export const installRelease = (world: World, manifests: readonly Manifest[], job
   return createAll(world, [...certificates(world), ...manifests, release]);
 };
 
+const SCRIPTED = {
+  command: undefined,
+  args: undefined,
+  lifecycle: { preStop: { exec: { command: ['/opt/bitnami/scripts/etcd/prestop.sh'] } } },
+};
+
 export const SETUPS = {
   aenix: (world: World, clientCA?: string): Promise<void> =>
     createAll(world, certificates(world, clientCA)).then(() => aenix(world, clientCA)),
   bitnami: (world: World): Promise<void> => installRelease(world, bitnami(world)),
+  defaultBitnami: (world: World, container: object = {}): Promise<void> =>
+    installRelease(world, bitnami(world, { jwtKey: 'key', container: { ...SCRIPTED, ...container } })).then(() =>
+      world.tick(),
+    ),
   plain: (world: World): Promise<void> => createAll(world, plain(world)),
   cozystack: (world: World): Promise<void> => cozystack(world, false),
   adoptedByCozystack: (world: World): Promise<void> => cozystack(world, true),

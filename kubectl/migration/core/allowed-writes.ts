@@ -2,7 +2,7 @@
 import { LABELS } from '../../../api/names.ts';
 import { isRecord } from '../../util/fields.ts';
 import { KEEP_KEYS } from './keep.ts';
-import type { Edit, Plan } from './migration.ts';
+import { type Edit, type Plan, SCRIPTS } from './migration.ts';
 import type { Id, Kind } from './objects.ts';
 
 /** The fields that may be present. `true` allows any value. */
@@ -34,6 +34,7 @@ export const hasOnlyAllowedWrites = ({ cluster, target, ...plan }: Plan): boolea
         ? fits(one.body, { data: { password: true } })
         : is(one, 'certificate', 'issuer', 'networkPolicy') && fits(one.body, SPEC)),
   ) &&
+  (plan.scripts ?? []).every((one) => SCRIPTS.includes(one)) &&
   plan.kept.every((one) => edits(one, KEPT)) &&
   plan.services.every((one) => is(one, 'service') && edits(one, { spec: { selector: true, ports: true } })) &&
   plan.retired.every((one) => is(one, 'budget', 'aenixCluster', 'aenixSchedule') && fits(one.body, RETIRED)) &&

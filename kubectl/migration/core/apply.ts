@@ -5,6 +5,7 @@ import { isApplied } from '../../util/merge-patch.ts';
 import type { Mode } from './migration.ts';
 import { find, type Id } from './objects.ts';
 import { issuedSecrets } from './plan.ts';
+import { nextPreparationStep } from './preparation.ts';
 import {
   clusterOf,
   condition,
@@ -123,7 +124,8 @@ const handOver = (o: Observed): Step | undefined => {
   const takeover = clusterOf(o)?.spec.takeover;
   const confirm =
     takeover?.clusterID === undefined
-      ? patchTakeover(o, { clusterID, keepOldMembers: true }, `Confirming cluster ID ${clusterID} in`)
+      ? (nextPreparationStep(o) ??
+        patchTakeover(o, { clusterID, keepOldMembers: true }, `Confirming cluster ID ${clusterID} in`))
       : undefined;
   const switching =
     first(plan.services, (one) => patch(o, one, one.patch, 'Switching the selector of')) ??

@@ -47,6 +47,10 @@ export type Planning = {
   refuseUnlessNamed(text: string): void;
 };
 
+/** The scripts of Bitnami's image that a migration turns off. */
+export const SCRIPTS = ['preStop', 'start'] as const;
+export type Script = (typeof SCRIPTS)[number];
+
 export type Edit = Id & { readonly patch: Json; readonly undo: Json };
 
 export type Plan = {
@@ -62,6 +66,8 @@ export type Plan = {
   readonly prerequisites: readonly Manifest[];
   /** Applied once the checks have passed, so that these objects outlive what installed them. */
   readonly kept: readonly Edit[];
+  /** Turned off in this order before the cluster ID is confirmed. */
+  readonly scripts?: readonly Script[];
   /** The original owners of the kept objects that belonged to the etcd.aenix.io EtcdCluster. */
   readonly owned: readonly (Id & { readonly owners: readonly OwnerReference[] })[];
   readonly helmReleases: readonly string[];

@@ -2,7 +2,6 @@
 import { clientServiceName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
-import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnami/preparation.ts';
 import { convert } from '../../conversion/objects.ts';
 import { applyMergePatch } from '../../util/merge-patch.ts';
 import type { Found } from './discover.ts';
@@ -24,21 +23,14 @@ import {
   releaseRevisions,
   title,
 } from './objects.ts';
+import { planPreparation } from './preparation.ts';
 import { planSecurity } from './security.ts';
 import { aenixSpec, dataVolumes, statefulSetSpec, storageOf } from './spec.ts';
 
 /** Refuses what would change the membership behind the operator's back, which it cannot see in etcd. */
-const checkScripts = (p: Planning, { source, name }: Found, { pod, container, flags }: EtcdProcess): void => {
+const checkScripts = (p: Planning, { source, name }: Found, { pod, container }: EtcdProcess): void => {
   const preStop = container.lifecycle?.preStop?.exec?.command?.join(' ') ?? '';
-  const { command = [], env = [] } = container;
-  const hasPassword = 'root-password' in flags || env.some((one) => one.name === 'ETCD_ROOT_PASSWORD');
-  if (source === 'bitnami' && hasPassword && startsEtcd(command) && !unsetsPassword(command))
-    p.refuse(`etcd writes ETCD_ROOT_PASSWORD to its log, so change that password. ${PREPARATION}.`);
-  if (source === 'bitnami' && (!startsEtcd(command) || preStop.includes('prestop'))) {
-    p.refuse(
-      `Bitnami's scripts add a removed member again and remove one that stops, which can cost the quorum. ${PREPARATION}.`,
-    );
-  } else if (
+  if (
     [preStop, ...[...pod.containers, ...(pod.initContainers ?? [])].map(commandLine)].some((script) =>
       /\bmember (add|remove)\b/.test(script),
     )
@@ -156,6 +148,7 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     p.refuse(`The StatefulSet has ${pods.length} of ${replicas} Pods. Wait until it is complete.`);
   checkOwnership(p, set, aenix);
   checkScripts(p, found, etcd);
+  const scripts = found.source === 'bitnami' ? planPreparation(p, set, etcd) : [];
   if (found.source === 'bitnami' && mayHavePreUpgradeJob(p, set))
     p.warn(
       "Set preUpgradeJob.enabled=false before any further upgrade, because the chart's Job removes the new members.",
@@ -215,6 +208,7 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     },
     prerequisites: [...policies.manifests, ...security.secrets.flatMap(({ manifests }) => manifests)],
     ...planKeeping(p, needed, aenix),
+    ...(scripts.length === 0 ? {} : { scripts }),
     services,
     retired: [
       ...budgets.map((one) => retire('budget', one)),

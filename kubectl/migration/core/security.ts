@@ -26,6 +26,19 @@ const rootPassword = (p: Planning, etcd: EtcdProcess): Provided | undefined => {
   return { name, manifests: [{ kind: 'secret', name, body: { data: { password } } }] };
 };
 
+/** With the same key, old and new members accept each other's tokens. */
+const planJwt = (p: Planning, etcd: EtcdProcess): Json | undefined => {
+  const [type, ...pairs] = etcd.flags['auth-token']?.split(',') ?? [];
+  if (type !== 'jwt') return undefined;
+  const options: Readonly<Record<string, string>> = Object.fromEntries(pairs.map((pair) => pair.split('=')));
+  const secretRef = secretOf(p.objects, { ...etcd, flags: options }, 'priv-key');
+  if (secretRef === undefined)
+    p.refuse(
+      'The old members issue JWTs with a private key that does not come from a Secret. Mount it from one, or switch them to --auth-token=simple first.',
+    );
+  return omitUndefined({ secretRef, signMethod: options['sign-method'], ttl: options.ttl });
+};
+
 export const usesPeerAutoTLS = (etcd: EtcdProcess): boolean =>
   isOn(etcd, 'peer-auto-tls') && etcd.flags['peer-cert-file'] === undefined;
 
@@ -49,15 +62,16 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
     p.refuseUnlessNamed(`New members accept certificates that --${flag} rejects today.`);
   const password = rootPassword(p, etcd);
   const hasAuth = password !== undefined || enableAuth || rootWithoutPassword;
-  if (hasAuth && client === undefined)
+  const isPlaintext = hasAuth && client === undefined;
+  if (isPlaintext && password === undefined)
     p.refuse(
-      "Authentication is on without client TLS, and the operator sends no password in plaintext. Enable client TLS first (in Bitnami's chart, auth.client.secureTransport=true).",
+      'Authentication is on without client TLS, so the operator needs the root password. Pass --auth-secret NAME.',
     );
-  // The operator cannot see the token type if it logs in with a certificate.
-  if (hasAuth && flags['auth-token']?.startsWith('jwt'))
-    p.refuse(
-      "The old members issue JWTs, which new members would reject. Switch them to --auth-token=simple first (in Bitnami's chart, auth.token.type=simple).",
+  else if (isPlaintext)
+    p.refuseUnlessNamed(
+      'Clients log in without TLS, so the EtcdCluster gets auth.allowPlaintext and reports Exposed. To turn TLS on later, see docs/guides/tls.md#passwords-without-tls.',
     );
+  const jwt = hasAuth ? planJwt(p, etcd) : undefined;
   return {
     spec: {
       ...((client || peer) && { tls: omitUndefined({ client: client?.spec, peer: peer && { secretRef: ref(peer) } }) }),
@@ -65,6 +79,7 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
         auth: {
           enabled: true,
           ...(password ? { rootCredentialsSecretRef: ref(password) } : { rootWithoutPassword: true }),
+          ...omitUndefined({ allowPlaintext: isPlaintext || undefined, jwt }),
         },
       }),
       ...(usesPeerAutoTLS(etcd) && { takeover: { peerAutoTLS: true } }),

@@ -3,6 +3,7 @@ import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { MIGRATION } from './migration.ts';
 import { find, type Id, type Json, type Manifest, title } from './objects.ts';
 import { issuedSecrets } from './plan.ts';
+import { undoPreparation } from './preparation.ts';
 import {
   clusterOf,
   condition,
@@ -104,6 +105,7 @@ const restoreOldObjects = (o: Observed): Step | undefined => {
   const before = retired.find(({ kind }) => kind === 'aenixCluster')?.uid;
   const uid = find(o.objects, 'aenixCluster', name)?.metadata.uid;
   return (
+    undoPreparation(o) ??
     first([...kept, ...o.releases], (one) => patch(o, one, one.undo, 'Restoring')) ??
     first(retired, (one) => recreate(o, one)) ??
     first(owned, (one) =>

@@ -30,6 +30,8 @@ export type Access = {
   readonly logins: readonly Login[];
   readonly password: { readonly value: string | undefined; readonly observed: ObservedAuth['password'] };
   readonly kept: StoredPasswords;
+  /** Whether passwords may be sent to members that serve without TLS. */
+  readonly allowsPlaintext: boolean;
   readonly tls: Omit<EtcdTls, 'serverName'> | undefined;
   /** Why `tls` is undefined although the cluster uses TLS. */
   readonly tlsError: string | undefined;
@@ -228,6 +230,7 @@ export const buildAccess = (
     ...buildTlsConfig(cluster, spec?.tls?.client, views, certificates, read),
     password,
     kept,
+    allowsPlaintext: spec?.auth?.allowPlaintext === true,
     logins: listLogins(password.value, kept),
   };
 };

@@ -13,7 +13,13 @@ import {
   trustBundle,
   trustedCAs,
 } from '../../core/cluster/trust.ts';
-import { type EtcdAuthEndpoint, type EtcdClients, EtcdError, type EtcdTls } from '../../ports/etcd.ts';
+import {
+  type EtcdAuthEndpoint,
+  type EtcdClients,
+  type EtcdEndpoint,
+  EtcdError,
+  type EtcdTls,
+} from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
 import { type ClusterName, clusterKey, type EtcdClientFactory, type MemberEndpoint } from '../context.ts';
 import { type Access, buildAccess, observeStoredPassword, secretNames } from './access.ts';
@@ -105,11 +111,22 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
    */
   const authEndpointsFor = (cluster: ClusterName, pod: MemberEndpoint): EtcdAuthEndpoint[] => {
     const connection = find(cluster);
-    const tls = connection?.access?.tls;
-    if (connection === undefined || tls === undefined) return [];
+    if (connection?.access === undefined) return [];
+    const { tls, allowsPlaintext } = connection.access;
     return connection.voters
       .filter(({ ip }) => ip !== pod.ip)
-      .map((voter) => ({ url: url('https', voter.ip), tls: tlsConfigFor(connection, tls, voter) }));
+      .flatMap((voter): EtcdAuthEndpoint[] => {
+        if (allowsPlaintext && !servesTls(voter)) return [{ url: url('http', voter.ip) }];
+        return tls === undefined ? [] : [{ url: url('https', voter.ip), tls: tlsConfigFor(connection, tls, voter) }];
+      });
+  };
+
+  const loginFor = (cluster: ClusterName, pod: MemberEndpoint): Pick<EtcdEndpoint, 'auth'> => {
+    const { access, loginIndex = 0 } = find(cluster) ?? {};
+    const password = access?.logins[loginIndex]?.password;
+    // Evaluated lazily, because the Secrets may change before the client next authenticates.
+    const loginAt = (): EtcdAuthEndpoint[] => authEndpointsFor(cluster, pod);
+    return password === undefined ? {} : { auth: { username: 'root', password, loginAt } };
   };
 
   const factory: EtcdClientFactory = {
@@ -137,9 +154,11 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       return connection.certificates;
     },
     client: (cluster, pod) => {
-      // Never send a password in plaintext, regardless of the spec.
-      if (!servesTls(pod)) return etcd.at({ url: url('http', pod.ip) });
       const connection = find(cluster);
+      if (!servesTls(pod)) {
+        const login = connection?.access?.allowsPlaintext === true ? loginFor(cluster, pod) : {};
+        return etcd.at({ url: url('http', pod.ip), ...login });
+      }
       const address = url('https', pod.ip);
       if (connection?.access?.tls === undefined) {
         throw new EtcdError({
@@ -152,14 +171,10 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
           mayHaveHappened: false,
         });
       }
-      const { access, loginIndex: turn, dialledURLs: dialled } = connection;
-      dialled.add(address);
-      const password = access.logins[turn]?.password;
-      // Evaluated lazily, because the Secrets may change before the client next authenticates.
-      const loginAt = (): EtcdAuthEndpoint[] => authEndpointsFor(cluster, pod);
+      connection.dialledURLs.add(address);
       return etcd.at({
         url: address,
-        ...(password === undefined ? {} : { auth: { username: 'root', password, loginAt } }),
+        ...loginFor(cluster, pod),
         tls: tlsConfigFor(connection, connection.access.tls, pod),
       });
     },

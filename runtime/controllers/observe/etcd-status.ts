@@ -30,7 +30,7 @@ const healthyDeadlineMs = ({ memory: { lastSeen } }: ControllerContext, cluster:
     ? Math.min(MAX_HEALTHY_DEADLINE_MS, Math.max(STATUS_DEADLINE_MS, lastSeen.size * DEADLINE_MS_PER_CLUSTER))
     : MAX_HEALTHY_DEADLINE_MS;
 
-const requestStatus = async (
+export const requestStatus = async (
   ctx: ControllerContext,
   cluster: ClusterName,
   pod: MemberEndpoint,
@@ -54,9 +54,6 @@ const requestStatus = async (
     }
   }
 };
-
-export const fetchStatus = async (...request: Parameters<typeof requestStatus>): Promise<ObservedPod['etcd']> =>
-  (await requestStatus(...request)).etcd;
 
 /** The metrics port is always plaintext, because it exposes no secrets. */
 export const metricsURL = (ip: string): string => addressURL('http', ip, PORTS.metrics);

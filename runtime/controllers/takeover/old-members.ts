@@ -6,9 +6,10 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Fact, known, knownOr, unknown, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { mayHaveOldMembers, oldService } from '../../core/takeover/state/old-members.ts';
+import { EtcdError } from '../../ports/etcd.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
-import { fetchStatus } from '../observe/etcd-status.ts';
+import { requestStatus } from '../observe/etcd-status.ts';
 
 /** etcd recommends at most seven members, so a Service with more endpoints than this also selects something else. */
 const MAX_ENDPOINTS = 16;
@@ -94,6 +95,32 @@ const checkRevision = (quorum: ObservedQuorum | undefined, member: ObservedOldMe
     : member;
 };
 
+/** A certificate may have the member's name only with the cluster domain, which is how Bitnami's chart advertises it. */
+const probe = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  endpoint: OldEndpoint,
+  signal: AbortSignal,
+): Promise<ObservedOldMember> => {
+  const { tlsName, ip } = endpoint;
+  const ask = async (one: OldEndpoint): Promise<ObservedOldMember & { readonly isRefused: boolean }> => {
+    const { etcd, error } = await requestStatus(ctx, cluster, one, signal);
+    return { ...one, etcd, isRefused: error instanceof EtcdError && error.reason === 'TlsRefused' };
+  };
+  const key = clusterKey(cluster);
+  const { fullNames } = ctx.memory;
+  const hasDomain = tlsName !== undefined && tlsName !== ip && ctx.clusterDomain !== undefined;
+  const full = hasDomain ? { ...endpoint, tlsName: `${tlsName}.${ctx.clusterDomain}` } : undefined;
+  const [usual, other] = full !== undefined && fullNames.has(key) ? [full, endpoint] : [endpoint, full];
+  const { isRefused, ...answer } = await ask(usual);
+  if (!isRefused || other === undefined) return answer;
+  const { isRefused: isAlsoRefused, ...second } = await ask(other);
+  if (isAlsoRefused) return answer;
+  if (other === full) fullNames.add(key);
+  else fullNames.delete(key);
+  return second;
+};
+
 export const probeOldMembers = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -105,10 +132,7 @@ export const probeOldMembers = async (
     ? known(
         await Promise.all(
           oldEndpoints.value.map(async (endpoint) =>
-            checkRevision(quorum, {
-              ...endpoint,
-              etcd: await fetchStatus(ctx, cluster, endpoint, signal),
-            }),
+            checkRevision(quorum, await probe(ctx, cluster, endpoint, signal)),
           ),
         ),
       )

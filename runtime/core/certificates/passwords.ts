@@ -24,8 +24,9 @@ import { formFromSnapshot } from '../restore/rules.ts';
 import { isAdopted } from '../takeover/state/old-members.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 
-/** Whether members serve plaintext, in which case the controller sends no password. */
-const isWithoutTls = (s: ClusterState): boolean =>
+/** Whether the controller sends no password, because members serve plaintext and the spec does not allow that. */
+const withholdsPassword = (s: ClusterState): boolean =>
+  s.quorum?.spec.auth?.allowPlaintext !== true &&
   s.occupied.some(({ pod }) => /^advertise-client-urls: "http:/m.test(pod?.config ?? ''));
 
 /**
@@ -47,11 +48,11 @@ const describeLockout = (
   const { enabled, rootCredentialsSecretName: secret } = s.quorum?.spec.auth ?? {};
   const from = restoredFrom(s.quorum?.status ?? {});
   const reset = isBootstrapped(s) ? '' : '. If it is lost, set spec.auth.resetRootPasswordOnRestore';
-  if (isWithoutTls(s)) {
+  if (withholdsPassword(s)) {
     return {
       reason: 'AuthRequiredNotConfigured',
       message:
-        'etcd requires a password, but the operator sends none because members serve without TLS: run etcdctl auth disable as root, then set tls.client and auth',
+        'etcd requires a password, but the operator sends none because members serve without TLS: set auth with allowPlaintext, or run etcdctl auth disable as root and then set tls.client and auth',
     };
   }
   if (enabled !== true && secret === undefined) {
@@ -186,7 +187,7 @@ export const secureNewCluster: Rule<Bootstrapped> = {
     const { spec, status } = s.quorum;
     if (auth === undefined || spec.auth?.enabled !== true || status.authEnabled === true) return undefined;
     const isNew = status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole);
-    if (!isNew || isWithoutTls(s) || openToClients.evaluate(s) === undefined) return undefined;
+    if (!isNew || withholdsPassword(s) || openToClients.evaluate(s) === undefined) return undefined;
     return nextAuthStep(s, auth);
   },
 };

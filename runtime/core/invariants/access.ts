@@ -13,7 +13,7 @@ const checkPasswordStored = (s: ClusterState): string | undefined => {
 };
 
 export const passwordStoredFirst: Invariant = {
-  name: 'a password is set only after the operator has stored it, and required only with TLS and, once clients are served, healthy members',
+  name: 'a password is set only after the operator has stored it, and required only with TLS or consent and, once clients are served, healthy members',
   check: forSteps({
     RecordAuth: (s, step) => {
       const { enabled } = s.observed.auth ?? {};
@@ -29,9 +29,12 @@ export const passwordStoredFirst: Invariant = {
     EnableAuth: (s) => {
       const lost = checkPasswordStored(s);
       if (lost !== undefined) return lost;
-      if (s.quorum?.spec.tls?.client === undefined) return 'clients would send passwords in plaintext';
+      const { tls, auth } = s.quorum?.spec ?? {};
+      if (tls?.client === undefined && auth?.allowPlaintext !== true)
+        return 'clients would send passwords in plaintext';
       // No client depends on a new cluster yet, and a member that starts late learns the setting from the Raft log.
-      if (s.quorum.status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole)) return undefined;
+      if (s.quorum?.status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole))
+        return undefined;
       const unhealthy = s.occupied.find((slot) => !isHealthyVoter(slot));
       return unhealthy === undefined ? undefined : `${unhealthy.member.name} is not a healthy voter`;
     },

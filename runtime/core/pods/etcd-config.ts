@@ -45,6 +45,8 @@ export type EtcdConfig = {
   readonly initialClusterToken: string;
   /** The options from the spec. etcd uses its defaults for all others. */
   readonly options?: EtcdMemberOptions | undefined;
+  /** Without it, etcd issues simple tokens. */
+  readonly jwt?: { readonly keyFile: string; readonly signMethod: string; readonly ttl?: string } | undefined;
   readonly clientTls?: EtcdTlsFiles | undefined;
   readonly peerTls?: EtcdTlsFiles | undefined;
   /** Whether the member skips certificate verification when it connects to peers. */
@@ -137,9 +139,20 @@ const withoutUnusedSuites = (options: EtcdMemberOptions): EtcdMemberOptions => {
   return options.tlsMinVersion === 'TLS1.3' ? others : options;
 };
 
+const tokenProvider = ({ keyFile, signMethod, ttl }: NonNullable<EtcdConfig['jwt']>): string =>
+  `jwt,priv-key=${keyFile},sign-method=${signMethod}${ttl === undefined ? '' : `,ttl=${ttl}`}`;
+
+/** etcd does not start with a heartbeat above a fifth of the election timeout. Either may be the default of a policy. */
+const withValidHeartbeat = (options: EtcdMemberOptions): EtcdMemberOptions => {
+  const { heartbeatIntervalMilliseconds: heartbeat, electionTimeoutMilliseconds: timeout = 1_000 } = options;
+  return heartbeat === undefined
+    ? options
+    : { ...options, heartbeatIntervalMilliseconds: Math.min(heartbeat, Math.floor(timeout / 5)) };
+};
+
 const entries = (config: EtcdConfig): Record<string, Value> => {
-  const options = configuredOptions(withoutUnusedSuites(withCompactionMode(config.options))).map(({ option, value }) =>
-    configEntry(option, value, config.minor),
+  const options = configuredOptions(withValidHeartbeat(withoutUnusedSuites(withCompactionMode(config.options)))).map(
+    ({ option, value }) => configEntry(option, value, config.minor),
   );
   return {
     name: config.name,
@@ -164,6 +177,7 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
     // output.
     'log-outputs': ['stderr'],
     ...Object.fromEntries(options),
+    ...(config.jwt === undefined ? {} : { 'auth-token': tokenProvider(config.jwt) }),
     ...(config.clientTls === undefined ? {} : { 'client-transport-security': transportSecurity(config.clientTls) }),
     ...(config.peerTls === undefined ? {} : { 'peer-transport-security': transportSecurity(config.peerTls) }),
     // This key is undocumented, but etcd unmarshals every configuration field by its Go name. See

@@ -10,6 +10,8 @@ import {
   GATEWAY_TLS_MOUNT,
   hasPeerURL,
   incarnationName,
+  JWT_KEY_FILE,
+  JWT_MOUNT,
   PEER_CA_FILE,
   PEER_TLS_MOUNT,
   PORTS,
@@ -87,7 +89,7 @@ const peerTransport = (s: ClusterState, { member }: Slot): Pick<EtcdConfig, 'pee
 const baseConfig = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
   const { namespace, cluster } = s.observed;
   const name = incarnationName(slot.member.name, incarnation);
-  const { tls } = slot.member.spec;
+  const { tls, jwt } = slot.member.spec;
   return {
     minor,
     name,
@@ -107,6 +109,7 @@ const baseConfig = (s: ClusterState, slot: Slot, incarnation: string, minor: Etc
     initialClusterToken: s.clusterID ?? s.quorum?.status.bootstrap?.token ?? '',
     ...(tls?.client === undefined ? {} : { clientTls: clientTransport(s, slot) }),
     ...(tls?.peer === undefined ? {} : peerTransport(s, slot)),
+    ...(jwt && { jwt: { ...jwt, keyFile: `${JWT_MOUNT}/${JWT_KEY_FILE}` } }),
     ...omitUndefined({ options: slot.member.spec.options }),
   };
 };

@@ -10,8 +10,8 @@ const ROOT_LOGIN_HINT =
 
 export const loginProblem = ({ quorum: { spec }, observed: { auth } }: Recorded): string | undefined => {
   if (auth?.accepted !== 'none') return undefined;
-  if (spec.tls?.client === undefined) {
-    return 'the old members require a password, and the operator sends none without TLS; enable client TLS on them and set spec.tls.client and spec.auth, or run "etcdctl auth disable"';
+  if (spec.tls?.client === undefined && spec.auth?.allowPlaintext !== true) {
+    return 'the old members require a password, and the operator sends none without TLS; set spec.auth with allowPlaintext, or enable client TLS on them and set spec.tls.client and spec.auth';
   }
   return spec.auth?.rootCredentialsSecretName === undefined || auth.password.known
     ? `only root may add members, and the old members do not accept the operator as root; ${ROOT_LOGIN_HINT}`
@@ -45,7 +45,18 @@ export const authProblem = (
  * A login at a member that uses JWT writes no random part to the Raft log, but members that use simple tokens still
  * derive a token from that entry, which is then guessable.
  */
-export const tokenProblem = (statuses: readonly EtcdMemberStatus[]): string | undefined =>
-  statuses.some(({ signsTokens }) => signsTokens)
-    ? 'the old members issue JWTs. New members would reject these tokens and accept guessable ones instead; start the old members with --auth-token=simple'
+export const tokenProblem = (
+  { quorum: { spec }, observed: { auth } }: Recorded,
+  statuses: readonly EtcdMemberStatus[],
+): string | undefined => {
+  if (spec.auth?.jwt !== true) {
+    return statuses.some(({ signsTokens }) => signsTokens)
+      ? 'the old members issue JWTs. New members would reject these tokens and accept guessable ones instead; set spec.auth.jwt to their key, or start the old members with --auth-token=simple'
+      : undefined;
+  }
+  // The type of token only shows in a login with a password.
+  const isLoggedIn = auth?.accepted === 'password' && auth.enabled.known && auth.enabled.value;
+  return isLoggedIn && statuses.some(({ signsTokens }) => !signsTokens)
+    ? 'the old members issue simple tokens, and would accept guessable ones beside members that issue JWTs; remove spec.auth.jwt'
     : undefined;
+};

@@ -213,6 +213,18 @@ describe('the takeover check', () => {
       resultFor(endpoints(endpoint('a1', { signsTokens: true }), endpoint('b1'), endpoint('c1'))),
       /--auth-token=simple/,
     ],
+    [
+      'accepts JWT if the new members issue them too',
+      resultFor(endpoints(...['a1', 'b1', 'c1'].map((id) => endpoint(id, { signsTokens: true }))), {
+        auth: { ...PASSWORD, jwt: true },
+      }),
+      /^ready$/,
+    ],
+    [
+      'rejects JWT on the new members only',
+      resultForLogin('password', { ...PASSWORD, jwt: true }),
+      /remove spec.auth.jwt/,
+    ],
     ['rejects a database larger than the quota', resultForSize(3n << 30n), /3072 MiB.*quotaBackendBytes/],
     ['rejects a database larger than the volume', resultForSize(3n << 29n), /1536 MiB.*storage.size/],
   ];

@@ -63,7 +63,7 @@ const checkCluster = (s: Recorded, responding: readonly RespondingMember[], serv
     statefulSetProblem(s, responding, versions) ??
     peerProblem(s, members) ??
     authProblem(s, versions) ??
-    tokenProblem(statuses) ??
+    tokenProblem(s, statuses) ??
     capacityProblem(s, statuses);
   return problem === undefined ? { is: 'ready', membership: membership.value, versions } : blocked(problem);
 };

@@ -29,6 +29,8 @@ export const findUnavailability = (
   const { spec, status = {} } = quorum;
   if (spec.auth?.enabled !== true)
     return unavailable(cluster, 'AuthNotEnabled', 'which does not have spec.auth.enabled', false);
+  if (spec.auth.allowPlaintext === true && spec.tls?.client === undefined)
+    return unavailable(cluster, 'AuthNotEnabled', 'which does not have spec.tls.client, as EtcdUsers require', false);
   if (spec.replicas === 0) return unavailable(cluster, 'ClusterPaused', 'which is paused', false);
   if (spec.suspend === true) return unavailable(cluster, 'ClusterSuspended', 'which is suspended', true, 'Unknown');
   if (status.takingOver?.inPlace === true)

@@ -101,18 +101,27 @@ export const startAenix = async (ns: TestNamespace, clientCA?: string): Promise<
   return transport;
 };
 
-export const startBitnami: Start = async (ns, { directory, env }) => {
-  const transport = await prepareTls(ns);
+export const installBitnami = async (
+  ns: TestNamespace,
+  { directory, env }: Terminal,
+  jwtKey?: string,
+): Promise<void> => {
   const chart = join(directory, 'chart');
   await mkdir(join(chart, 'templates'), { recursive: true });
   await writeFile(join(chart, 'Chart.yaml'), stringify({ apiVersion: 'v2', name: 'etcd', version: '12.0.0' }));
   await writeFile(
     join(chart, 'templates', 'all.yaml'),
-    bitnami(siteOf(ns))
+    bitnami(siteOf(ns), { jwtKey })
       .map((one) => stringify(one, { aliasDuplicateObjects: false }))
       .join('---\n'),
   );
   await run(['helm', 'install', 'mydb', chart], { env });
+  await rolledOut(ns);
+};
+
+export const startBitnami: Start = async (ns, terminal) => {
+  const transport = await prepareTls(ns);
+  await installBitnami(ns, terminal);
   await enableAuth(ns, 'root:secret');
   return transport;
 };

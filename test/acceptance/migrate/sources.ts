@@ -231,8 +231,14 @@ export const aenix = async (site: Site, clientCA: string = 'server-ca'): Promise
   ]);
 };
 
-/** The manifests of a release with client TLS and a root password, after the preparation that the command asks for. */
-export const bitnami = (site: Site, tokens: string = 'simple', container: object = {}): Manifest[] => {
+type Release = {
+  /** A private key for ES256 makes it a default release, which issues JWTs and has no TLS. */
+  readonly jwtKey?: string | undefined;
+  readonly container?: object;
+};
+
+/** The manifests of a release with a root password. Its container starts etcd directly, as the image has no scripts. */
+export const bitnami = (site: Site, { jwtKey, container = {} }: Release = {}): Manifest[] => {
   const labels = { ...APP, 'app.kubernetes.io/component': 'etcd' };
   const metadata = {
     labels: { ...labels, 'app.kubernetes.io/managed-by': 'Helm' },
@@ -240,15 +246,26 @@ export const bitnami = (site: Site, tokens: string = 'simple', container: object
   };
   const domain = `${HEADLESS}.${site.namespace}.svc.cluster.local`;
   const certs = '/opt/bitnami/etcd/certs/client/';
+  const token = '/opt/bitnami/etcd/certs/token/';
+  const security =
+    jwtKey === undefined
+      ? {
+          'auth-token': 'simple',
+          'cert-file': `${certs}tls.crt`,
+          'key-file': `${certs}tls.key`,
+          'trusted-ca-file': `${certs}ca.crt`,
+          'client-cert-auth': 'true',
+        }
+      : { 'auth-token': `jwt,priv-key=${token}jwt-token.pem,sign-method=ES256,ttl=30m` };
   const flags = {
-    ...addresses(domain, 'https', 'http'),
+    ...addresses(domain, jwtKey === undefined ? 'https' : 'http', 'http'),
     'initial-cluster': initialCluster(domain, 'http'),
-    'auth-token': tokens,
     'log-level': 'info',
-    'cert-file': `${certs}tls.crt`,
-    'key-file': `${certs}tls.key`,
-    'trusted-ca-file': `${certs}ca.crt`,
-    'client-cert-auth': 'true',
+    ...security,
+  };
+  const secrets = {
+    ...(jwtKey === undefined ? { server: certs } : { 'mydb-jwt': token }),
+    mydb: '/opt/bitnami/etcd/secrets',
   };
   const env = [
     { name: 'BITNAMI_DEBUG', value: 'false' },
@@ -267,12 +284,15 @@ export const bitnami = (site: Site, tokens: string = 'simple', container: object
   };
   return [
     object('v1', 'Secret', 'mydb', { data: { 'etcd-root-password': btoa('secret') } }, metadata),
+    ...(jwtKey === undefined
+      ? []
+      : [object('v1', 'Secret', 'mydb-jwt', { data: { 'jwt-token.pem': btoa(jwtKey) } }, metadata)]),
     object('v1', 'ServiceAccount', 'mydb', {}, metadata),
     object('networking.k8s.io/v1', 'NetworkPolicy', 'mydb', { spec: policy }, metadata),
     ...workload(
       labels,
       {
-        ...podSpec(site, { env, secrets: { server: certs, mydb: '/opt/bitnami/etcd/secrets' }, container }),
+        ...podSpec(site, { env, secrets, container }),
         serviceAccountName: 'mydb',
       },
       metadata,

@@ -2,7 +2,6 @@
 # EtcdCluster full: spec.podTemplate.spec.containers[exporter] has no equivalent and was dropped; etcd is the only container of a member.
 # EtcdCluster full: spec.podTemplate.spec.containers[etcd].env has no equivalent and was dropped.
 # EtcdCluster full: spec.options.snapshot-count now takes effect; the old operator ignored it and used 10000.
-# EtcdCluster full: spec.options.heartbeat-interval has no equivalent and was dropped; to list the supported etcd flags: kubectl explain etcdcluster.spec.options.
 # EtcdCluster full: spec.options.max-wals has no equivalent and was dropped; to list the supported etcd flags: kubectl explain etcdcluster.spec.options.
 # EtcdCluster full: spec.options.grpc-keepalive-min-time has the invalid value 30s and was dropped; expected a duration from 1ms to 9s.
 # EtcdCluster full: spec.options.log-level has the invalid value error and was dropped; expected debug, info or warn.
@@ -27,6 +26,7 @@ spec:
     autoCompactionRetention: 5m
     snapshotCount: 50000
     electionTimeoutMilliseconds: 2000
+    heartbeatIntervalMilliseconds: 200
     cipherSuites:
       - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
       - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
