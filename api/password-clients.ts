@@ -7,12 +7,12 @@ export type QuorumAuth = {
 };
 
 /**
- * The advice for a cluster with authentication, and otherwise undefined. An etcd token contains the Raft index of its
+ * The advice for a cluster with simple tokens, and otherwise undefined. Such a token contains the Raft index of its
  * login, and etcd waits for that index before it validates the token. Restored data starts again at index 1, so
  * requests with an old token time out instead of being rejected, and etcd's Go client then does not log in again.
  */
 export const passwordClientsAdvice = (quorum: QuorumAuth | undefined): string | undefined =>
-  quorum?.spec.auth?.enabled === true || quorum?.status?.authEnabled === true
+  quorum?.spec.auth?.jwt !== true && (quorum?.spec.auth?.enabled === true || quorum?.status?.authEnabled === true)
     ? 'clients that use a password must log in again or be restarted, because requests with an earlier token hang'
     : undefined;
 

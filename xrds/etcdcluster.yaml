@@ -158,6 +158,13 @@ spec:
               message: >-
                 spec.auth.jwt cannot be added or removed while authentication is enabled, because a cluster with both
                 types of token accepts guessable ones; disable authentication first
+            - rule: >-
+                !has(self.status) || !self.status.?authEnabled.orValue(false) || has(self.spec.auth) ||
+                !oldSelf.spec.?auth.?allowPlaintext.orValue(false)
+              fieldPath: .spec.auth
+              message: >-
+                spec.auth cannot be removed while the operator needs its allowPlaintext to log in; set
+                spec.auth.enabled to false first
           properties:
             metadata:
               type: object

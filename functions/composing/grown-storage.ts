@@ -10,19 +10,21 @@ export const growthCeiling = ({ spec: { storage } }: Cluster): string | undefine
   storage?.growUpTo === undefined || storage.medium === 'Memory' ? undefined : String(storage.growUpTo);
 
 /**
- * Neither the size nor the quota falls back when the ceiling is removed, because the data may no longer fit. It takes an
- * explicit quota or `replaceVolumes` to lower them.
+ * Neither the size nor the quota falls back when the ceiling is removed, because the data may no longer fit. Only
+ * `replaceVolumes`, which checks that, lowers them. An expansion that has not completed can be reverted.
  */
 export const withGrownStorage = (request: RunFunctionRequest, cluster: Cluster): Cluster => {
   const { storage = {}, options } = cluster.spec;
   const ceiling = growthCeiling(cluster);
-  const { growth } = observedQuorum(request)?.status ?? {};
+  const { growth, smallestVolumeSize } = observedQuorum(request)?.status ?? {};
   if (ceiling === undefined && growth === undefined) return cluster;
   // The members also remember, in case the EtcdQuorum is recreated without its status.
   const members = activeMembers(request, cluster).flatMap(({ spec }) => spec ?? []);
   const hasGrown = ceiling !== undefined || (growth?.size !== undefined && storage.replaceVolumes !== true);
   const sizes = [
-    ...(hasGrown ? members.map((spec) => spec.volumeClaimTemplate?.spec.resources?.requests?.storage) : []),
+    ...(hasGrown
+      ? members.map((spec) => smallestVolumeSize ?? spec.volumeClaimTemplate?.spec.resources?.requests?.storage)
+      : []),
     // The ceiling may have been lowered since.
     ceiling === undefined || growth?.size === undefined ? undefined : [growth.size, ceiling].toSorted(compare)[0],
   ].filter((one) => one !== undefined);
@@ -32,7 +34,8 @@ export const withGrownStorage = (request: RunFunctionRequest, cluster: Cluster):
     ...members.map((spec) => (ceiling === undefined || spec.derivedQuota ? 0 : (spec.options?.quotaBackendBytes ?? 0))),
   ];
   const written = options?.quotaBackendBytes;
-  const quota = ceiling === undefined && written !== undefined ? 0 : Math.max(...quotas);
+  const quota =
+    ceiling === undefined && written !== undefined && storage.replaceVolumes === true ? 0 : Math.max(...quotas);
   return {
     ...cluster,
     spec: {

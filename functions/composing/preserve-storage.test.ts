@@ -178,6 +178,12 @@ describe('storage.growUpTo', () => {
     assert.equal(sizeAndQuota({ ...storage, size: '6Gi' }, grown)[0], '6Gi');
   });
 
+  test('gives up an expansion that has not completed when the ceiling is lowered', () => {
+    const stuck = withQuorumStatus(grown, { ...status, smallestVolumeSize: '2Gi' });
+    assert.equal(sizeAndQuota(storage, stuck)[0], '4Gi');
+    assert.equal(sizeAndQuota({ ...storage, growUpTo: '2Gi' }, stuck)[0], '2Gi');
+  });
+
   test('lowers nothing when the ceiling is removed or the status is lost', () => {
     assert.deepEqual(sizeAndQuota({ size: '1Gi' }, grown), ['4Gi', 1e9]);
     assert.deepEqual(sizeAndQuota(storage, withQuorumStatus(grown, { clusterID: ID })), ['4Gi', 1e9]);

@@ -117,6 +117,7 @@ describe('EtcdCluster patches', () => {
     ['/spec/storage/medium', 'Memory'],
     ['/spec/recovery', {}],
     ['/spec/takeover', {}],
+    ['/spec/auth', { jwt: {} }],
     ['/spec/bootstrap', {}],
     ['/spec', {}],
   ] as const) {

@@ -36,7 +36,7 @@ export const ATOMIC_FIELDS = [
 
 /**
  * Fields that only the user controls. `kubectl scale` and autoscalers read back the `replicas` that they wrote, and the
- * other fields affect the cluster's data.
+ * other fields affect the cluster's data or need checks that the API server applies only to the user's edits.
  */
 const USER_ONLY_FIELDS: ProtectedFields<{ spec: EtcdClusterSpec }> = {
   'spec.replicas': ({ spec }) => asRecord(spec).replicas,
@@ -45,6 +45,8 @@ const USER_ONLY_FIELDS: ProtectedFields<{ spec: EtcdClusterSpec }> = {
   'spec.takeover': ({ spec }) => asRecord(spec).takeover,
   'spec.suspend': ({ spec }) => asRecord(spec).suspend,
   'spec.storage.medium': ({ spec }) => asRecord(asRecord(spec).storage).medium,
+  'spec.auth.allowPlaintext': ({ spec }) => asRecord(asRecord(spec).auth).allowPlaintext,
+  'spec.auth.jwt': ({ spec }) => asRecord(asRecord(spec).auth).jwt,
 };
 
 const isMap = (value: unknown): value is { readonly [key: string]: unknown } =>

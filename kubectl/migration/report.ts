@@ -5,7 +5,7 @@ import { applyMergePatch } from '../util/merge-patch.ts';
 import { type Migration, type Mode, type Plan, recordName, type Source } from './core/migration.ts';
 import { distinct, find, type Id, type Json, type Manifest, type Objects, title, toObject } from './core/objects.ts';
 import { createdBy, plannedSpec } from './core/plan.ts';
-import { describeScript } from './core/preparation.ts';
+import { describeTurningOff } from './core/preparation.ts';
 import type { Outcome } from './core/step.ts';
 
 export type ClusterReport = {
@@ -40,9 +40,7 @@ const applySteps = (plan: Plan, spec: Json, mode: Mode): string[] => [
   'Let the operator check the cluster, and go back if a check fails.',
   ...listing('Protect from deletion:', plan.kept),
   ...plan.helmReleases.map((name) => `Mark them as kept in the stored manifest of Helm release ${name}.`),
-  ...(plan.scripts ?? []).map(
-    (one) => `Turn off the ${describeScript(one)} of StatefulSet ${plan.name}, which restarts its Pods one at a time.`,
-  ),
+  ...(plan.scripts ?? []).map((one) => describeTurningOff(one, plan.name)),
   ...(spec.backup === undefined ? [] : ['Take a snapshot.']),
   ...listing('Switch the selector of', plan.services),
   mode === 'InPlace'

@@ -42,7 +42,8 @@ export const createRolloutLimit = (
       if (!isAction(step) && isRolloutOver(clusterState)) await writePermit(decision, null, signal);
       return check();
     }
-    if (rule !== 'rollOut' || !isAction(step) || mayNeedRollout(clusterState)) return check();
+    const startsRollout = rule === 'rollOut' || step.do === 'ResizePod';
+    if (!startsRollout || !isAction(step) || mayNeedRollout(clusterState)) return check();
     if (quorums.list().filter(hasPermit).length + reserved >= limit) return { ...decision, step: QUEUED };
     reserved += 1;
     try {

@@ -464,6 +464,8 @@ describe('kubectl etcd migrate', () => {
       /sets its own command.*preparing-a-bitnami-release/,
       [(w) => SETUPS.defaultBitnami(w, { command: ['/start.sh'] })],
     ],
+    [/no start script adds it again/, [(w) => SETUPS.defaultBitnami(w, { command: ['etcd'] })]],
+    [/without a volume needs the start script/, [SETUPS.defaultBitnami, withoutVolumes]],
     [
       /does not update all its Pods/,
       [SETUPS.defaultBitnami, (w) => w.set('statefulSet', 'mydb', { spec: { updateStrategy: { type: 'OnDelete' } } })],

@@ -35,7 +35,7 @@ const convertToken = ({ take, warn, takesOver }: OldCluster): Flag[] => {
   const path = 'auth.token.ttl';
   const ttl = take(path, isString) ?? '10m';
   if (!enabled || type !== 'jwt') return [];
-  const first = takesOver ? '. Set it to simple in the release before the takeover' : '';
+  const first = `. ${takesOver ? 'For the takeover' : 'To keep JWTs'}, set spec.auth.jwt to the release's key`;
   warn(
     'auth.token.type',
     `is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts${first}`,
@@ -74,7 +74,7 @@ const convertClientTls = (old: OldCluster, transport: Transport): Json => {
   const need = {
     plaintext: {
       path: 'auth.client.secureTransport',
-      reason: `is off, but authentication (auth.rbac) now requires TLS, so clients must switch to https${first}`,
+      reason: `is off, but authentication (auth.rbac) requires TLS unless you set spec.auth.allowPlaintext, so clients must switch to https${first}`,
     },
     auto: { path: 'auth.client.useAutoTLS', reason: `has no equivalent${first}` },
     tls: ownSecret,

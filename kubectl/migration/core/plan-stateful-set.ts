@@ -148,7 +148,8 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     p.refuse(`The StatefulSet has ${pods.length} of ${replicas} Pods. Wait until it is complete.`);
   checkOwnership(p, set, aenix);
   checkScripts(p, found, etcd);
-  const scripts = found.source === 'bitnami' ? planPreparation(p, set, etcd) : [];
+  const volumes = dataVolumes(p, etcd, pods);
+  const scripts = found.source === 'bitnami' ? planPreparation(p, set, etcd, volumes.length > 0) : [];
   if (found.source === 'bitnami' && mayHavePreUpgradeJob(p, set))
     p.warn(
       "Set preUpgradeJob.enabled=false before any further upgrade, because the chart's Job removes the new members.",
@@ -160,7 +161,6 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     p.refuse(`The image ${etcd.container.image} does not show the etcd version. Pass it with --version.`);
   else if (/^3\.[0-4]\./.test(version))
     p.refuse(`New members cannot run etcd ${version}. From 3.4, pass a 3.5 release with --version.`);
-  const volumes = dataVolumes(p, etcd, pods);
   const security = planSecurity(p, etcd, aenix);
   const oldSchedules = all(objects, 'aenixSchedule').filter(({ spec }) => aenix && spec.clusterRef?.name === name);
   const { inline, schedules } = convertSchedules(p, oldSchedules);

@@ -7,7 +7,7 @@ import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnam
 import { type EtcdProcess, etcdContainer } from './etcd-process.ts';
 import type { Planning, Script } from './migration.ts';
 import { find, type Live } from './objects.ts';
-import { first, type Observed, type Step, wait } from './step.ts';
+import { finish, first, type Observed, type Step, wait } from './step.ts';
 
 const PRE_STOP = ['/opt/bitnami/scripts/etcd/prestop.sh'];
 const COMMAND = ['env', '-u', 'ETCD_ROOT_PASSWORD', 'etcd'];
@@ -42,12 +42,26 @@ const SWITCHES: { readonly [Name in Script]: Switch } = {
   },
 };
 
-export const describeScript = (script: Script): string => SWITCHES[script].name;
+export const describeTurningOff = (script: Script, statefulSet: string): string =>
+  `Turn off the ${SWITCHES[script].name} of StatefulSet ${statefulSet}, which restarts its Pods one at a time${
+    script === 'preStop' ? '. Each member discards its data and copies it from the others, before any snapshot' : ''
+  }.`;
+
+/** A rollout would then remove each member for good. */
+const removesForGood = (container: Container): boolean =>
+  SWITCHES.preStop.isOn(container) && !SWITCHES.start.isOn(container);
+const HOOK_ALONE = 'the preStop hook removes a member that restarts, and no start script adds it again';
 
 /** Why editing the StatefulSet would not have the same effect as the chart's values. */
-const obstacle = ({ spec }: Live<'statefulSet'>, { container, flags }: EtcdProcess): string | undefined => {
+const obstacle = (
+  { spec }: Live<'statefulSet'>,
+  { container, flags }: EtcdProcess,
+  hasVolumes: boolean,
+): string | undefined => {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   const hook = container.lifecycle?.preStop?.exec?.command;
+  if (removesForGood(container)) return HOOK_ALONE;
+  if (!hasVolumes) return 'a member without a volume needs the start script to rejoin';
   if (type === 'OnDelete' || (rollingUpdate?.partition ?? 0) > 0) return 'the StatefulSet does not update all its Pods';
   if (Object.keys(flags).some((flag) => /^(config-file$|conf-file$|cfg-)/.test(flag)))
     return 'the start script passes a configuration file to etcd';
@@ -59,7 +73,12 @@ const obstacle = ({ spec }: Live<'statefulSet'>, { container, flags }: EtcdProce
 };
 
 /** The scripts to turn off. Each needs its own rollout, because only the start script adds what the hook removed. */
-export const planPreparation = (p: Planning, set: Live<'statefulSet'>, etcd: EtcdProcess): readonly Script[] => {
+export const planPreparation = (
+  p: Planning,
+  set: Live<'statefulSet'>,
+  etcd: EtcdProcess,
+  hasVolumes: boolean,
+): readonly Script[] => {
   const { container, flags } = etcd;
   const { command = [], env = [] } = container;
   const hasPassword = 'root-password' in flags || env.some((one) => one.name === 'ETCD_ROOT_PASSWORD');
@@ -70,8 +89,9 @@ export const planPreparation = (p: Planning, set: Live<'statefulSet'>, etcd: Etc
   const scripts = (['preStop', 'start'] as const).filter((one) => SWITCHES[one].isOn(container));
   if (scripts.length === 0) return [];
   const values = scripts.map((one) => SWITCHES[one].value);
-  const why = obstacle(set, etcd);
-  if (why === undefined) p.warn(`Before any further upgrade of the release, set ${values.join(' and ')}.`);
+  const why = obstacle(set, etcd, hasVolumes);
+  if (why === undefined)
+    p.warn(`Before any further upgrade or GitOps sync of the release, set ${values.join(' and ')}.`);
   else
     p.refuse(
       `Bitnami's scripts change the membership, which can cost the quorum, and this command cannot turn them off because ${why}. ${PREPARATION}.`,
@@ -96,6 +116,11 @@ export const nextPreparationStep = ({ objects, migration: { plan } }: Observed):
   const set = find(objects, 'statefulSet', plan.name);
   const etcd = etcdContainer(set?.spec?.template.spec);
   if (plan.scripts === undefined || set === undefined || etcd === undefined) return undefined;
+  if (removesForGood(etcd))
+    return finish(
+      'Failed',
+      `StatefulSet ${plan.name} was changed, so ${HOOK_ALONE}. Remove its command, and run this one again.`,
+    );
   if (!isRolledOut(set)) {
     const { updatedReplicas = 0, readyReplicas = 0 } = set.status ?? {};
     return wait(`Waiting for StatefulSet ${plan.name}: ${updatedReplicas} Pods updated, ${readyReplicas} ready`);

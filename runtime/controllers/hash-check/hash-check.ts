@@ -249,7 +249,10 @@ const runRound = async (scope: Scope): Promise<void> => {
   if (result === 'suspected' && needsScan) scheduleScan(scope);
   else if (next?.method === 'scan' && mayRetry && ['suspected', 'incomparable', 'failed'].includes(result))
     scheduleScan(scope, next.attempt + 1);
-  if (method === 'scan' && progress.next === undefined && !signal.aborted) tracked.mustScan = false;
+  if (method === 'scan' && progress.next === undefined && tracked.mustScan === true) {
+    if (['agreed', 'differs', 'no_majority'].includes(result)) tracked.mustScan = false;
+    else tracked.dueAt.scan = Math.min(tracked.dueAt.scan, scope.s.observed.now + AFTER_RESTART_MS);
+  }
   options.onResult(method, result);
 };
 
@@ -358,7 +361,10 @@ export const createHashCheck = (
       if (tracked === undefined || result === undefined) return;
       if (result !== 'incomplete') onResult('scan', result);
       if (result === 'agreed') tracked.agreedAt = observed.now;
-      if (result === 'suspected') tracked.mustScan = true;
+      if (result === 'suspected') {
+        tracked.mustScan = true;
+        ctx.log.warn({ cluster: tracked.key }, 'restarted members have different data hashes; scanning all members');
+      }
       tracked.dueAt.scan = {
         agreed: nextDueTime(tracked.key, scanMs, observed.now),
         incomplete: Math.min(tracked.dueAt.scan, observed.now + AFTER_RESTART_MS),

@@ -119,7 +119,14 @@ export const checkPassword: Rule<Recorded> = {
   },
 };
 
-const nextAuthStep = ({ quorum }: Recorded, auth: ObservedAuth): Step | undefined => {
+/** Members with simple tokens accept guessable ones if others issue JWTs. */
+const hasOtherTokenType = (s: Recorded): boolean =>
+  s.occupied.some(
+    ({ pod }) => pod?.config !== undefined && /^auth-token:/m.test(pod.config) !== (s.quorum.spec.auth?.jwt === true),
+  );
+
+const nextAuthStep = (s: Recorded, auth: ObservedAuth): Step | undefined => {
+  const { quorum } = s;
   const wanted = quorum.spec.auth?.enabled === true;
   const recorded = quorum.status.authEnabled === true;
   if (!auth.enabled.known) {
@@ -159,6 +166,8 @@ const nextAuthStep = ({ quorum }: Recorded, auth: ObservedAuth): Step | undefine
   // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
   // crash between the two steps, even if the source Secret changes.
   if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
+  if (!isEnabled && hasOtherTokenType(s))
+    return wait('ConfiguringAuth', 'not all members issue the type of token that the spec asks for yet', RETRY_MS);
   if (!isEnabled) return { do: 'EnableAuth', again: recorded };
   if (!inForce) return { do: 'ChangePassword' };
   if (auth.kept.value !== 'alone') return { do: 'KeepPassword', as: 'inForce' };

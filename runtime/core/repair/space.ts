@@ -81,10 +81,15 @@ const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefin
   return s.observed.snapshotting === undefined ? defragmentForSpace(s, next, all) : undefined;
 };
 
-/** The next step towards defragmenting this member, if its repair budget allows that. */
-export const defragmentForSpace = (s: ClusterState, target: Measured, all: readonly Measured[]): Step | undefined => {
+/** The next step towards defragmenting this member, if its repair budget for that cause allows it. */
+export const defragmentForSpace = (
+  s: ClusterState,
+  target: Measured,
+  all: readonly Measured[],
+  cause: 'SpaceFragmented' | 'SpaceLow' = 'SpaceFragmented',
+): Step | undefined => {
   const { name, pod, slot, space } = target;
-  if (mayRepair(s, slot, 'SpaceFragmented').may !== 'begin') return undefined;
+  if (mayRepair(s, slot, cause).may !== 'begin') return undefined;
   return (
     handOver(s, target, all) ?? {
       do: 'Defragment',
@@ -92,7 +97,7 @@ export const defragmentForSpace = (s: ClusterState, target: Measured, all: reado
       pod,
       inUse: space.inUse,
       why: `its database file has grown to ${formatBytes(space.size)} with a quota of ${formatBytes(space.quota)}, but only ${formatBytes(space.inUse)} are in use`,
-      repair: { member: slot.member.name, cause: 'SpaceFragmented' },
+      repair: { member: slot.member.name, cause },
     }
   );
 };

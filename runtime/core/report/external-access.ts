@@ -27,11 +27,15 @@ export const externalAccessStatus = (s: ClusterState): EtcdQuorumStatus['externa
   const requiresCertificate =
     pods.length === 0 ? before.mutualTLS === true : pods.every(({ trust }) => trust?.client !== undefined);
   const requiresLogin = !isReplacingData(quorum.status) && knownOr(observed.auth?.enabled, before.auth === true);
+  const usesTls =
+    pods.length === 0
+      ? before.auth === true
+      : pods.every(({ config }) => config?.includes('client-transport-security'));
   const server = observed.certificates?.find(({ role }) => role === 'server');
   const leaf = server && inUseOf(server)?.leaf;
   return {
     mutualTLS: tls?.client?.mutual === true && requiresCertificate,
-    auth: auth?.enabled === true && requiresLogin,
+    auth: auth?.enabled === true && requiresLogin && (auth.allowPlaintext !== true || usesTls),
     ...omitUndefined({ missingNames: leaf && externalNames.filter((host) => !isValidFor(leaf, host)) }),
   };
 };

@@ -397,7 +397,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
   // A member whose disk hangs is not ready.
   const slow = pod !== undefined && !pod.deleting && isVerifiedStart(pod) ? describeSlowness(s, slot) : undefined;
-  if (slow !== undefined && (slot.serving || nodeLoss(s, slot) === undefined)) {
+  const explainsIt = pod?.etcd.known === true || member.status.slowness?.cause === 'Hung';
+  if (slow !== undefined && (slot.serving || (explainsIt && nodeLoss(s, slot) === undefined))) {
     const diverted = pod?.diverted === true ? '; it gets no new clients from the client Service' : '';
     return report('Voter', 'MemberSlow', `${slow}${diverted}`, true);
   }

@@ -1,5 +1,6 @@
 /** Keeps leadership and new clients away from slow members. */
 import { named, type Rule } from '../cluster/rule.ts';
+import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import { successor } from './drain.ts';
@@ -15,6 +16,8 @@ const dispensable = (s: ClusterState): readonly Slot[] => {
 export const returnToClients: Rule = {
   whileSuspended: 'act',
   evaluate: (s) => {
+    // A restore or recovery closes and opens the members itself.
+    if (isReplacingData(s.quorum?.status)) return undefined;
     const diverted = s.occupied.filter(({ pod }) => pod?.diverted === true && !pod.deleting);
     const staying = diverted.length === 0 ? [] : dispensable(s);
     const pods = diverted.flatMap((slot) => (slot.pod === undefined || staying.includes(slot) ? [] : named(slot.pod)));

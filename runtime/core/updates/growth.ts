@@ -87,7 +87,7 @@ export const growStorage: Rule<Listed> = {
     const bloated = voters.find(({ space }) => Number(space.size) >= limit * DEFRAGMENT_AT);
     return bloated === undefined || inUse >= limit * GROW_AT || isBusy(s.observed)
       ? undefined
-      : defragmentForSpace(s, bloated, voters);
+      : defragmentForSpace(s, bloated, voters, 'SpaceLow');
   },
 };
 

@@ -48,6 +48,9 @@ const canResize = (from: ResourceRequirements, to: ResourceRequirements): boolea
     return field !== 'limits.memory' || (was !== undefined && compare(is, was) >= 0);
   });
 
+const takesNothingAway = (from: ResourceRequirements, to: ResourceRequirements): boolean =>
+  everyValue(from, to, (was, is) => is === undefined || (was !== undefined && compare(is, was) >= 0));
+
 export const resizeInPlace: Rule<Listed> = {
   whileSuspended: 'skip',
   // If the API server rejects the request, rollOut takes over.
@@ -63,6 +66,8 @@ export const resizeInPlace: Rule<Listed> = {
     );
     if (!everyValue(requested, resources, isSameAmount)) {
       if (!canResize(requested, resources)) return undefined;
+      // As in a rollout, a value that stops one member must not reach the next.
+      if (!takesNothingAway(requested, resources) && !s.occupied.every(({ serving }) => serving)) return undefined;
       return { do: 'ResizePod', member: member.name, pod: named(pod), resources };
     }
     if (everyValue(actual, resources, isSameAmount)) {

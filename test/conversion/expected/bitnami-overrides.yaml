@@ -1,8 +1,8 @@
 # Values: fullnameOverride is not set, so the release is assumed to be named etcd. If it is not, pass --release NAME.
 # Values: image.tag names no exact etcd version, so 3.6.16 was assumed. Set spec.version to the version that is running.
 # Values: auth.rbac needs a Secret etcd-new-root with the key password. Copy it from the key etcd-root-password of Secret etcd.
-# Values: auth.client.secureTransport is off, but authentication (auth.rbac) now requires TLS, so clients must switch to https. Create a Secret etcd-new-server with tls.crt, tls.key and ca.crt, issued for *.etcd-new.NAMESPACE.svc, etcd-new-client.NAMESPACE.svc and any other name that clients use.
-# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts.
+# Values: auth.client.secureTransport is off, but authentication (auth.rbac) requires TLS unless you set spec.auth.allowPlaintext, so clients must switch to https. Create a Secret etcd-new-server with tls.crt, tls.key and ca.crt, issued for *.etcd-new.NAMESPACE.svc, etcd-new-client.NAMESPACE.svc and any other name that clients use.
+# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts. To keep JWTs, set spec.auth.jwt to the release's key.
 # Values: resourcesPreset defaults to micro, which limits members to 384Mi of memory. Older chart versions set no limit, so check spec.resources.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster

@@ -1,7 +1,7 @@
 # Values: auth.client.existingSecret cannot be reused, because members have new DNS names. Create a Secret store-new-server with tls.crt, tls.key and ca.crt, issued for *.store-new.team-a.svc, store-new-client.team-a.svc and any other name that clients use.
 # Values: auth.client requires client certificates, so the operator needs one. Create a Secret store-new-operator with tls.crt, tls.key and ca.crt, issued as a client certificate (with authentication, for the common name root).
 # Values: auth.peer.useAutoTLS has no equivalent. Create a Secret store-new-peer with tls.crt, tls.key and ca.crt, issued for *.store-new.team-a.svc, store-new.team-a.svc.
-# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts.
+# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts. To keep JWTs, set spec.auth.jwt to the release's key.
 # Values: extraEnvVarsSecret was dropped, because convert cannot read its contents. Move any TLS, authentication and other etcd settings in it to spec.tls, spec.auth and spec.options.
 # Values: extraEnvVars[ETCD_ROOT_PASSWORD] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.
 # Values: extraEnvVars[ETCD_QUOTA_BACKEND_BYTES] is 8 GiB as before, but a volume of 16Gi holds a database of 7.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.

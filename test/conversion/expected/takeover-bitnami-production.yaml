@@ -1,7 +1,7 @@
 # Values: auth.client.existingSecret cannot be reused, because members have new DNS names. Create a Secret store-new-server with tls.crt, tls.key and ca.crt, issued by the old members' CA for *.store-new.team-a.svc, store-new-client.team-a.svc, store.team-a.svc, store-headless.team-a.svc, *.store-headless.team-a.svc and any other name that clients use.
 # Values: auth.client requires client certificates, so the operator needs one. Create a Secret store-new-operator with tls.crt, tls.key and ca.crt, issued by the old members' CA as a client certificate (with authentication, for the common name root).
 # Values: auth.peer.useAutoTLS has no equivalent. Create a Secret store-new-peer with tls.crt, tls.key and ca.crt, issued for *.store-new.team-a.svc, store-new.team-a.svc.
-# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts. Set it to simple in the release before the takeover.
+# Values: auth.token.type is jwt, but members issue simple tokens, which expire only when unused and are lost when a member restarts. For the takeover, set spec.auth.jwt to the release's key.
 # Values: persistentVolumeClaimRetentionPolicy.whenScaled is Delete, so the old volumes are deleted as the takeover scales the StatefulSet down.
 # Values: extraEnvVarsSecret was dropped, because convert cannot read its contents. Move any TLS, authentication and other etcd settings in it to spec.tls, spec.auth and spec.options.
 # Values: extraEnvVars[ETCD_ROOT_PASSWORD] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.
