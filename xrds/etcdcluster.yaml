@@ -187,7 +187,7 @@ spec:
                   fieldPath: .auth.enabled
                   message: >-
                     spec.auth.enabled requires spec.tls.client, because passwords would otherwise be sent in plaintext;
-                    add tls.client, disable auth, or accept that with auth.allowPlaintext and a root password
+                    add tls.client, or disable auth. With a root password, auth.allowPlaintext accepts the risk
                 - rule: >-
                     !has(self.externalService) ||
                     (self.?auth.?enabled.orValue(false) && self.?tls.?client.hasValue()) ||
@@ -717,7 +717,7 @@ spec:
                         expansion.
                       x-kubernetes-validations:
                         - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
-                          message: spec.storage.growUpTo must be a quantity of at least 1Gi, such as 26Gi
+                          message: spec.storage.growUpTo must be a quantity of at least 1Gi; use a value such as 26Gi
                     medium:
                       type: string
                       default: ""
@@ -3001,8 +3001,8 @@ spec:
                   type: object
                   description: What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
                   properties:
-                    size: {type: string, maxLength: 64, description: Size of each volume.}
-                    quotaBackendBytes: {type: integer, format: int64, minimum: 1, description: Quota of each member in bytes.}
+                    size: {type: string, description: Size of each volume.}
+                    quotaBackendBytes: {type: integer, format: int64, description: Quota of each member in bytes.}
                 smallestVolumeSize:
                   type: string
                   description: >-

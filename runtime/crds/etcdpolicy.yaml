@@ -237,7 +237,7 @@ spec:
                           description: Lets the operator expand the volumes up to this size as the data grows, and raise etcd's quota with them, to at most 8 GiB, which takes 26Gi. size and options.quotaBackendBytes are then only the starting values, and status.growth has the current ones. The StorageClass must allow expansion.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
-                              message: spec.defaults.storage.growUpTo must be a quantity of at least 1Gi, such as 26Gi
+                              message: spec.defaults.storage.growUpTo must be a quantity of at least 1Gi; use a value such as 26Gi
                         storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes.'}
                         ifExists: {type: string, enum: [Wait, Ignore], description: 'What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.'}
                         retention: {type: string, enum: [Delete, Retain], description: 'What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.'}

@@ -35,7 +35,7 @@ test(
     const login = { method: 'POST', body: JSON.stringify({ name: auth.username, password: auth.password }) };
     const { token } = (await (await fetch(`${member().url}/v3/auth/authenticate`, login)).json()) as { token: string };
     const ca = createCa('new');
-    const tls = { ca: Buffer.from(ca.certificate), serverName: `${NEW}-client` };
+    const tls = { ca: Buffer.from(ca.certificate), serverName: `${NEW}-client.${ns.namespace}.svc` };
     let transports: Transport[] = [undefined, tls];
     await using writes = await secureTraffic(ns, 'mydb', {
       transports: async () => transports,

@@ -167,7 +167,9 @@ describe('the function and the API server agree', () => {
     if (expected === undefined) assert.ok(response.code === 200 || response.code === 201, response.body.message);
     else {
       assert.equal(response.code, 403, `the function rejects it: ${expected}`);
-      assert.ok(response.body.message.endsWith(expected), `${response.body.message}\n  is not\n${expected}`);
+      // The API server lists the keys of a map in random order.
+      const reported = response.body.message.split('EtcdPolicy random does not allow: ')[1]?.split('; ');
+      assert.deepEqual(reported?.toSorted(), violations.toSorted(), response.body.message);
     }
     pairs++;
     for (const name of limitNames)

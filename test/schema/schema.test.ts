@@ -108,6 +108,7 @@ describe('the XRD', () => {
       'clusterID',
       'connection',
       'external',
+      'growth',
       'lastHandledReconcileAt',
       'lastRecovery',
       'leader',

@@ -37,15 +37,17 @@ export const resizePod = async (stepCtx: StepContext, step: StepOf<'ResizePod'>)
       [ANNOTATIONS.resizeRequestedAt]: new Date(observed.now).toISOString(),
     },
   });
+  const { metadata, spec } = ctx.caches.pods.get(observed.namespace, name) ?? {};
   // A merge patch replaces the whole list.
-  const containers = ctx.caches.pods
-    .get(observed.namespace, name)
-    ?.spec?.containers.map((one) => (one.name === CONTAINER ? { ...one, resources: step.resources } : one));
+  const containers = spec?.containers.map((one) =>
+    one.name === CONTAINER ? { ...one, resources: step.resources } : one,
+  );
   if (containers === undefined) return DONE;
   const resized = await ctx.kube
     .mergePatch<Pod>(
       { resource: resources.pods, namespace: observed.namespace, name },
-      { metadata: { uid }, spec: { containers } },
+      // Without the version, the API server may first try its stale copy, and charge a ResourceQuota for both attempts.
+      { metadata: { uid, resourceVersion: metadata?.resourceVersion }, spec: { containers } },
       { subresource: 'resize', signal, fieldManager: FIELD_MANAGER },
     )
     .catch((error: unknown) => {

@@ -21,6 +21,8 @@ import { secondsFrom } from './wait.ts';
 
 const CPU_GOAL_PERCENT = 15;
 const SLOWDOWN_GOAL = 2;
+const WAVE_GOAL_S = 30;
+const WAVE_PAUSE_MS = 30_000;
 const ROUNDS = 3;
 const TASKS = ['new cluster', 'repair'] as const;
 
@@ -60,6 +62,12 @@ const timeTasks = async (fleet: Fleet): Promise<Timings> => {
   return { 'new cluster': median('new cluster'), repair: median('repair') };
 };
 
+const timeDuringWave = async (fleet: Fleet): Promise<number> => {
+  const times: number[] = [];
+  while (times.length < ROUNDS) times.push((await pause(WAVE_PAUSE_MS).then(() => timeRound(fleet)))['new cluster']);
+  return Math.max(...times);
+};
+
 const measureWindow = async (fleet: Fleet, title: string, label: string): Promise<void> => {
   const usage = await measureUsage(fleet, label);
   printUsage(title, usage);
@@ -84,7 +92,8 @@ export const measureStuckFleet = async (fleet: Fleet): Promise<void> => {
   await pause(fleet.settings.stuckSeconds * 1_000);
   const title = `${size} stuck`;
   // Every cluster becomes Degraded after five minutes, which falls into the first window.
-  await measureWindow(fleet, title, `stuck-${size}`);
+  const [wave] = await Promise.all([timeDuringWave(fleet), measureWindow(fleet, title, `stuck-${size}`)]);
+  print(`${title}: slowest new cluster while they turn Degraded`, wave, 's', WAVE_GOAL_S);
   await waitUntilCalm(fleet, size);
   await measureWindow(fleet, `${title}, later`, `stuck-later-${size}`);
 

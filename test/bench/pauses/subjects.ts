@@ -121,9 +121,9 @@ export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
         await replacing(1, () => ns.kubectl(['delete', 'etcdmember', leader], { timeoutMs: SLOW.deadlineMs }));
       },
       snapshot: () => takeSnapshot(ns, `bench-${++count}`, destination),
-      'base snapshot': async (members) => {
-        // A change of roles makes the archiver take one.
-        await leaderOf(members).client.roleAdd(`bench-${++count}`);
+      'base snapshot': async () => {
+        // A new archive begins with one. In an existing archive, a large database gets them only rarely.
+        await edit(ns, NAME, { backup: { destination: { s3: { ...bucket.location, key: `bench-${++count}` } } } });
         for (const expected of [true, undefined]) {
           const isThere = async () => (await archiverReport(ns)).takingBase === expected || notYet('not yet');
           await eventually(`takingBase is ${expected}`, isThere, { ...SLOW, everyMs: 200 });

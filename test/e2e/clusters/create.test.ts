@@ -90,7 +90,7 @@ describe('an EtcdCluster', () => {
       const budget = await ns.get(allKinds.poddisruptionbudgets, 'demo');
       assert.equal(budget?.spec?.minAvailable, 2);
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
-      assert.deepEqual(budget?.spec?.selector?.matchExpressions?.[0]?.values, ['voter', 'unverified']);
+      assert.deepEqual(budget?.spec?.selector?.matchExpressions?.[0]?.values, ['voter', 'unverified', 'diverted']);
 
       const service = await ns.get(allKinds.services, clientServiceName('demo'));
       assert.deepEqual(

@@ -46,9 +46,12 @@ test(
       assert.deepEqual(uidsOf(await podsOf(ns, 'demo')), before);
     }
 
-    await ns.apply(withMemory('512Mi'));
-    await ready(ns, 'demo');
-    const [pod] = await ns.list(allKinds.pods);
-    assert.equal(pod?.spec?.containers[0]?.resources?.limits?.memory, '512Mi');
+    // The higher limit is applied in place where Kubernetes can, and the lower one needs a new Pod.
+    for (const memory of ['512Mi', '384Mi']) {
+      await ns.apply(withMemory(memory));
+      await ready(ns, 'demo');
+      const [pod] = await ns.list(allKinds.pods);
+      assert.equal(pod?.spec?.containers[0]?.resources?.limits?.memory, memory);
+    }
   }),
 );
