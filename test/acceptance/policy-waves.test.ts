@@ -39,13 +39,14 @@ test(
     assert.match(restarted(), /^a+$/);
     assert.deepEqual(Object.keys((await ready(ns, 'b')).status?.policy?.waiting ?? {}), [ns.namespace]);
 
-    await limitMemory('201Mi');
+    // A higher limit than at first would be applied without a restart.
+    await limitMemory('199Mi');
     for (const name of NAMES) {
       await eventually(
         `${name} has the corrected limit`,
         async () => {
           const limits = (await podsOf(ns, name)).map(({ spec }) => spec?.containers[0]?.resources?.limits?.memory);
-          assert.deepEqual(limits, ['201Mi', '201Mi', '201Mi']);
+          assert.deepEqual(limits, ['199Mi', '199Mi', '199Mi']);
         },
         SLOW,
       );
