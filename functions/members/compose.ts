@@ -11,6 +11,7 @@ import { additionalMetadataOf, buildMetadata } from '../composing/additional-met
 import { asRecord, type Cluster, getPolicyResult, parseCluster } from '../composing/cluster.ts';
 import {
   hasFinishedBootstrap,
+  hasObservedGeneration,
   isSettled,
   observedQuorum,
   QUORUM_KEY,
@@ -151,7 +152,7 @@ const needsPlaintextLogin = (request: RunFunctionRequest): boolean => {
   const isOverTls =
     quorum?.spec.tls?.client !== undefined &&
     isConditionTrue(quorum, 'SecurityEnforced') &&
-    quorum.status?.observedGeneration === quorum.metadata?.generation;
+    hasObservedGeneration(quorum);
   return quorum?.spec.auth?.allowPlaintext === true && quorum.status?.authEnabled === true && !isOverTls;
 };
 

@@ -1,15 +1,14 @@
 import { NODATA, NOTFOUND, Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { checkServerIdentity, connect } from 'node:tls';
+import { clusterDomainOf, sharedSearchDomains } from '../../api/util/cluster-domain.ts';
 import type { Peers } from '../ports/peers.ts';
 import { contextOptions } from './tls-context.ts';
 
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
-
-import { existsSync, readFileSync } from 'node:fs';
-import { clusterDomainOf } from '../../api/util/cluster-domain.ts';
 
 const RESOLV_CONF = '/etc/resolv.conf';
 
@@ -22,10 +21,9 @@ export const expandSearchDomains = (
   host: string,
   namespace: string,
 ): readonly string[] | undefined => {
-  const [own = '', ...others] = /^search\s+(.*\S)/m.exec(resolvConf)?.[1]?.split(/\s+/) ?? [];
-  const [services] = others;
-  if (services?.startsWith('svc.') !== true || !own.endsWith(`.${services}`)) return undefined;
-  const domains = host.endsWith('.') ? [] : [`${namespace}.${services}`, ...others];
+  const shared = sharedSearchDomains(resolvConf);
+  if (shared === undefined) return undefined;
+  const domains = host.endsWith('.') ? [] : [`${namespace}.${shared[0]}`, ...shared];
   return [...domains.map((domain) => `${host}.${domain}`), host];
 };
 

@@ -47,7 +47,7 @@ export type Planning = {
   refuseUnlessNamed(text: string): void;
 };
 
-/** The scripts of Bitnami's image that a migration turns off. */
+/** The scripts of Bitnami's image that a migration turns off, in that order. */
 export const SCRIPTS = ['preStop', 'start'] as const;
 export type Script = (typeof SCRIPTS)[number];
 

@@ -5,7 +5,7 @@
 import type { Container } from 'kubernetes-types/core/v1.js';
 import { PREPARATION, startsEtcd, unsetsPassword } from '../../conversion/bitnami/preparation.ts';
 import { type EtcdProcess, etcdContainer } from './etcd-process.ts';
-import type { Planning, Script } from './migration.ts';
+import { type Planning, SCRIPTS, type Script } from './migration.ts';
 import { find, type Live } from './objects.ts';
 import { finish, first, type Observed, type Step, wait } from './step.ts';
 
@@ -86,7 +86,7 @@ export const planPreparation = (
     p.refuse(`etcd writes ETCD_ROOT_PASSWORD to its log, so change that password. ${PREPARATION}.`);
   const isAlone = set.spec?.replicas === 1 && flags['initial-cluster']?.includes(',') !== true;
   if (isAlone && !SWITCHES.preStop.isOn(container)) return [];
-  const scripts = (['preStop', 'start'] as const).filter((one) => SWITCHES[one].isOn(container));
+  const scripts = SCRIPTS.filter((one) => SWITCHES[one].isOn(container));
   if (scripts.length === 0) return [];
   const values = scripts.map((one) => SWITCHES[one].value);
   const why = obstacle(set, etcd, hasVolumes);

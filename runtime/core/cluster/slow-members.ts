@@ -29,7 +29,8 @@ export const describeSlowness = (s: ClusterState, slot: Slot): string | undefine
   const volume = cause === 'Network' || slot.volume === undefined ? '' : `volume ${slot.volume.name} on `;
   const where = `(${volume}node ${slot.pod?.node})`;
   if (cause === 'Hung') return `its disk hangs: no fsync completes while the other members write ${where}`;
-  const others = isOutlier(slowness) ? `against ${quorumMilliseconds} ms` : 'and the others are slow too, with';
-  const rest = isOutlier(slowness) ? 'on the others' : `${quorumMilliseconds} ms`;
-  return `${MEASURED[cause]} ${milliseconds} ms on average${s.occupied.length > 1 ? `, ${others} ${rest}` : ''} ${where}`;
+  const others = isOutlier(slowness)
+    ? `against ${quorumMilliseconds} ms on the others`
+    : `and the others are slow too, with ${quorumMilliseconds} ms`;
+  return `${MEASURED[cause]} ${milliseconds} ms on average${s.occupied.length > 1 ? `, ${others}` : ''} ${where}`;
 };

@@ -2,7 +2,7 @@
  * Renders etcd's configuration file from typed values. etcd silently ignores unknown keys and fails to start on a value
  * of the wrong type, so keys are chosen by minor version and values are serialized by type.
  */
-import { configEntry, configuredOptions, isValidOptionValue } from '../../../api/etcd-options.ts';
+import { configEntry, configuredOptions, ETCD_OPTIONS, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
@@ -144,7 +144,8 @@ const tokenProvider = ({ keyFile, signMethod, ttl }: NonNullable<EtcdConfig['jwt
 
 /** etcd does not start with a heartbeat above a fifth of the election timeout. Either may be the default of a policy. */
 const withValidHeartbeat = (options: EtcdMemberOptions): EtcdMemberOptions => {
-  const { heartbeatIntervalMilliseconds: heartbeat, electionTimeoutMilliseconds: timeout = 1_000 } = options;
+  const heartbeat = options.heartbeatIntervalMilliseconds;
+  const timeout = options.electionTimeoutMilliseconds ?? ETCD_OPTIONS.electionTimeoutMilliseconds.defaultValue;
   return heartbeat === undefined
     ? options
     : { ...options, heartbeatIntervalMilliseconds: Math.min(heartbeat, Math.floor(timeout / 5)) };
