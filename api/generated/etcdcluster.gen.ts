@@ -26,6 +26,14 @@ export type EtcdClusterBackupDestinationS3ServerSideEncryptionMode = 'AES256' | 
 /**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
+export type EtcdClusterBackupSecondDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
+/**
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
+ */
+export type EtcdClusterBackupSecondDestinationS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
+/**
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+ */
 export type EtcdClusterBootstrapRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
  * Join, the default, replaces the old members at once. InPlace adopts them without restarting a Pod or copying data, and replaces them only when one fails or a spec change requires new Pods or volumes.
@@ -429,6 +437,274 @@ export interface EtcdClusterBackupDestination {
   encryption?: EtcdClusterBackupDestinationEncryption;
 }
 /**
+ * Replaces spec.backup.retention for this store.
+ */
+export interface EtcdClusterBackupSecondRetention {
+  /**
+   * Number of most recent snapshots to keep.
+   */
+  keepLast?: number;
+  /**
+   * Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.
+   */
+  keepDaily?: number;
+  /**
+   * Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count.
+   */
+  keepWeekly?: number;
+  /**
+   * Maximum age of a snapshot, in minutes, hours or days, such as 90d.
+   */
+  maxAge?: string;
+  /**
+   * Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
+   */
+  maxTotalSize?: string;
+}
+/**
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdClusterBackupSecondDestinationS3CredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdClusterBackupSecondDestinationS3CaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Server-side encryption to request.
+ */
+export interface EtcdClusterBackupSecondDestinationS3ServerSideEncryption {
+  /**
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
+   */
+  mode: EtcdClusterBackupSecondDestinationS3ServerSideEncryptionMode;
+  /**
+   * ID of the KMS key.
+   */
+  kmsKeyID?: string;
+}
+/**
+ * An S3-compatible bucket.
+ */
+export interface EtcdClusterBackupSecondDestinationS3 {
+  /**
+   * URL of the server, such as https://s3.example.org.
+   */
+  endpoint: string;
+  /**
+   * Name of an existing bucket.
+   */
+  bucket: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Region used to sign requests. Defaults to us-east-1.
+   */
+  region?: string;
+  /**
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
+   */
+  forcePathStyle?: boolean;
+  /**
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdClusterBackupSecondDestinationS3CredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdClusterBackupSecondDestinationS3CaBundleSecretRef;
+  /**
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+   */
+  checksums?: EtcdClusterBackupSecondDestinationS3Checksums;
+  /**
+   * Server-side encryption to request.
+   */
+  serverSideEncryption?: EtcdClusterBackupSecondDestinationS3ServerSideEncryption;
+}
+/**
+ * Secret in the same namespace with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_URL. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdClusterBackupSecondDestinationAzureCredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdClusterBackupSecondDestinationAzureCaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * A container of Azure Blob Storage.
+ */
+export interface EtcdClusterBackupSecondDestinationAzure {
+  /**
+   * URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.
+   */
+  endpoint: string;
+  /**
+   * Name of an existing container.
+   */
+  container: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Secret in the same namespace with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_URL. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdClusterBackupSecondDestinationAzureCredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdClusterBackupSecondDestinationAzureCaBundleSecretRef;
+}
+/**
+ * Secret in the same namespace with a service account key in credentials.json. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdClusterBackupSecondDestinationGcsCredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdClusterBackupSecondDestinationGcsCaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * A bucket of Google Cloud Storage.
+ */
+export interface EtcdClusterBackupSecondDestinationGcs {
+  /**
+   * A regional, private or sovereign endpoint. Defaults to https://storage.googleapis.com.
+   */
+  endpoint?: string;
+  /**
+   * Name of an existing bucket.
+   */
+  bucket: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Secret in the same namespace with a service account key in credentials.json. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdClusterBackupSecondDestinationGcsCredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdClusterBackupSecondDestinationGcsCaBundleSecretRef;
+}
+/**
+ * A PersistentVolumeClaim in the same namespace.
+ */
+export interface EtcdClusterBackupSecondDestinationPvc {
+  /**
+   * Object name.
+   */
+  claimName: string;
+  /**
+   * Directory on the volume under which snapshots are stored.
+   */
+  subPath?: string;
+}
+/**
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+ */
+export interface EtcdClusterBackupSecondDestinationEncryptionKeySecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+ */
+export interface EtcdClusterBackupSecondDestinationEncryption {
+  /**
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+   */
+  keySecretRef: EtcdClusterBackupSecondDestinationEncryptionKeySecretRef;
+}
+/**
+ * Location of the second store. Its encryption defaults to that of the first.
+ */
+export interface EtcdClusterBackupSecondDestination {
+  /**
+   * An S3-compatible bucket.
+   */
+  s3?: EtcdClusterBackupSecondDestinationS3;
+  /**
+   * A container of Azure Blob Storage.
+   */
+  azure?: EtcdClusterBackupSecondDestinationAzure;
+  /**
+   * A bucket of Google Cloud Storage.
+   */
+  gcs?: EtcdClusterBackupSecondDestinationGcs;
+  /**
+   * A PersistentVolumeClaim in the same namespace.
+   */
+  pvc?: EtcdClusterBackupSecondDestinationPvc;
+  /**
+   * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+   */
+  encryption?: EtcdClusterBackupSecondDestinationEncryption;
+}
+/**
+ * A second store, which gets its own snapshots and archive straight from etcd, so that neither store delays the other or passes on a deletion. It inherits the other fields of spec.backup. A cluster without volumes reads both stores, and restores from the one that is ahead.
+ */
+export interface EtcdClusterBackupSecond {
+  /**
+   * Replaces spec.backup.retention for this store.
+   */
+  retention?: EtcdClusterBackupSecondRetention;
+  /**
+   * Replaces spec.backup.continuous.keepFor for this store.
+   */
+  keepFor?: string;
+  /**
+   * Location of the second store. Its encryption defaults to that of the first.
+   */
+  destination: EtcdClusterBackupSecondDestination;
+}
+/**
  * Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
  */
 export interface EtcdClusterBackup {
@@ -472,6 +748,10 @@ export interface EtcdClusterBackup {
    * Storage location for snapshots.
    */
   destination: EtcdClusterBackupDestination;
+  /**
+   * A second store, which gets its own snapshots and archive straight from etcd, so that neither store delays the other or passes on a deletion. It inherits the other fields of spec.backup. A cluster without volumes reads both stores, and restores from the one that is ahead.
+   */
+  second?: EtcdClusterBackupSecond;
 }
 /**
  * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
@@ -2196,6 +2476,27 @@ export interface EtcdClusterBackupsOtherHistory {
   time?: string;
 }
 /**
+ * State of spec.backup.second. Its EtcdSnapshotSchedule has the details.
+ */
+export interface EtcdClusterBackupsSecond {
+  /**
+   * Name of that EtcdSnapshotSchedule.
+   */
+  schedule?: string;
+  /**
+   * When the last complete snapshot was taken.
+   */
+  lastSuccessfulTime?: string;
+  /**
+   * Every write that was acknowledged before this time has been stored, except those in gaps.
+   */
+  archivedUntil?: string;
+  /**
+   * Age of archivedUntil when it was observed, rounded down. Unset if the archiver does not respond.
+   */
+  lagSeconds?: number;
+}
+/**
  * Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
  */
 export interface EtcdClusterBackups {
@@ -2227,6 +2528,10 @@ export interface EtcdClusterBackups {
    * The newest data in the destination that is stored under this cluster's name, but that the cluster neither continues nor has replaced.
    */
   otherHistory?: EtcdClusterBackupsOtherHistory;
+  /**
+   * State of spec.backup.second. Its EtcdSnapshotSchedule has the details.
+   */
+  second?: EtcdClusterBackupsSecond;
 }
 /**
  * Effect of EtcdPolicies on this cluster.

@@ -25,6 +25,14 @@ export type EtcdQuorumBackupIfExists = 'Restore' | 'Wait' | 'Ignore';
 /**
  * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
+export type EtcdQuorumBackupSecondS3Checksums = 'WhenRequired' | 'WhenSupported';
+/**
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
+ */
+export type EtcdQuorumBackupSecondS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
+/**
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+ */
 export type EtcdQuorumBackupDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
  * AES256 for server-managed keys, or aws:kms for a KMS key.
@@ -376,6 +384,232 @@ export interface EtcdQuorumRestore {
 /**
  * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
+export interface EtcdQuorumBackupSecondS3CredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdQuorumBackupSecondS3CaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Server-side encryption to request.
+ */
+export interface EtcdQuorumBackupSecondS3ServerSideEncryption {
+  /**
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
+   */
+  mode: EtcdQuorumBackupSecondS3ServerSideEncryptionMode;
+  /**
+   * ID of the KMS key.
+   */
+  kmsKeyID?: string;
+}
+/**
+ * An S3-compatible bucket.
+ */
+export interface EtcdQuorumBackupSecondS3 {
+  /**
+   * URL of the server, such as https://s3.example.org.
+   */
+  endpoint: string;
+  /**
+   * Name of an existing bucket.
+   */
+  bucket: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Region used to sign requests. Defaults to us-east-1.
+   */
+  region?: string;
+  /**
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
+   */
+  forcePathStyle?: boolean;
+  /**
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdQuorumBackupSecondS3CredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdQuorumBackupSecondS3CaBundleSecretRef;
+  /**
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
+   */
+  checksums?: EtcdQuorumBackupSecondS3Checksums;
+  /**
+   * Server-side encryption to request.
+   */
+  serverSideEncryption?: EtcdQuorumBackupSecondS3ServerSideEncryption;
+}
+/**
+ * Secret in the same namespace with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_URL. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdQuorumBackupSecondAzureCredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdQuorumBackupSecondAzureCaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * A container of Azure Blob Storage.
+ */
+export interface EtcdQuorumBackupSecondAzure {
+  /**
+   * URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.
+   */
+  endpoint: string;
+  /**
+   * Name of an existing container.
+   */
+  container: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Secret in the same namespace with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_URL. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdQuorumBackupSecondAzureCredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdQuorumBackupSecondAzureCaBundleSecretRef;
+}
+/**
+ * Secret in the same namespace with a service account key in credentials.json. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
+export interface EtcdQuorumBackupSecondGcsCredentialsSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+ */
+export interface EtcdQuorumBackupSecondGcsCaBundleSecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * A bucket of Google Cloud Storage.
+ */
+export interface EtcdQuorumBackupSecondGcs {
+  /**
+   * A regional, private or sovereign endpoint. Defaults to https://storage.googleapis.com.
+   */
+  endpoint?: string;
+  /**
+   * Name of an existing bucket.
+   */
+  bucket: string;
+  /**
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
+   */
+  key?: string;
+  /**
+   * Secret in the same namespace with a service account key in credentials.json. If unset, the Pod uses the workload identity of serviceAccountName.
+   */
+  credentialsSecretRef?: EtcdQuorumBackupSecondGcsCredentialsSecretRef;
+  /**
+   * ServiceAccount of the Job's Pod, for workload identity.
+   */
+  serviceAccountName?: string;
+  /**
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+   */
+  caBundleSecretRef?: EtcdQuorumBackupSecondGcsCaBundleSecretRef;
+}
+/**
+ * A PersistentVolumeClaim in the same namespace.
+ */
+export interface EtcdQuorumBackupSecondPvc {
+  /**
+   * Object name.
+   */
+  claimName: string;
+  /**
+   * Directory on the volume under which snapshots are stored.
+   */
+  subPath?: string;
+}
+/**
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+ */
+export interface EtcdQuorumBackupSecondEncryptionKeySecretRef {
+  /**
+   * Object name.
+   */
+  name: string;
+}
+/**
+ * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+ */
+export interface EtcdQuorumBackupSecondEncryption {
+  /**
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+   */
+  keySecretRef: EtcdQuorumBackupSecondEncryptionKeySecretRef;
+}
+/**
+ * The destination of the second store.
+ */
+export interface EtcdQuorumBackupSecond {
+  /**
+   * An S3-compatible bucket.
+   */
+  s3?: EtcdQuorumBackupSecondS3;
+  /**
+   * A container of Azure Blob Storage.
+   */
+  azure?: EtcdQuorumBackupSecondAzure;
+  /**
+   * A bucket of Google Cloud Storage.
+   */
+  gcs?: EtcdQuorumBackupSecondGcs;
+  /**
+   * A PersistentVolumeClaim in the same namespace.
+   */
+  pvc?: EtcdQuorumBackupSecondPvc;
+  /**
+   * Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+   */
+  encryption?: EtcdQuorumBackupSecondEncryption;
+}
+/**
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+ */
 export interface EtcdQuorumBackupDestinationS3CredentialsSecretRef {
   /**
    * Object name.
@@ -607,6 +841,10 @@ export interface EtcdQuorumBackup {
    * What to do if there are any.
    */
   ifExists?: EtcdQuorumBackupIfExists;
+  /**
+   * The destination of the second store.
+   */
+  second?: EtcdQuorumBackupSecond;
   /**
    * Storage location for snapshots.
    */
@@ -1449,6 +1687,10 @@ export interface EtcdQuorumBackupSearchSource {
    * Revision of the data.
    */
   revision?: string;
+  /**
+   * Whether it is in the second store.
+   */
+  second?: boolean;
 }
 export interface EtcdQuorumBackupSearchParent {
   /**

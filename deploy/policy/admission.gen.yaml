@@ -278,37 +278,38 @@ spec:
         variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
         variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
         variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
+        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
         variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
         field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
         secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
         (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
         !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
@@ -326,13 +327,14 @@ spec:
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
+        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
+        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
         variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
@@ -346,10 +348,11 @@ spec:
         request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
@@ -635,37 +638,38 @@ spec:
         variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
         variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
         variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
+        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
         variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
         field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
         secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
         (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
         !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
@@ -683,13 +687,14 @@ spec:
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
+        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
+        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
         variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
@@ -703,10 +708,11 @@ spec:
         request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
@@ -993,37 +999,38 @@ spec:
         variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
         variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
         variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
+        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
+        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
+        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
         ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
         variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
         variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
         field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
         secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
+        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
         (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
         !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
@@ -1041,13 +1048,14 @@ spec:
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?bootstrap.?restore.?source,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
+        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
+        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
         variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
@@ -1061,10 +1069,11 @@ spec:
         request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :

@@ -5,7 +5,7 @@ import { API_VERSION } from '../../api/names.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import type { RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
-import { composeBackup, SCHEDULE_KEY } from './compose.ts';
+import { composeBackup, SCHEDULE_KEY, SECOND_SCHEDULE_KEY } from './compose.ts';
 
 const backup: EtcdClusterSpec['backup'] = {
   schedule: '*/30 * * * *',
@@ -13,18 +13,21 @@ const backup: EtcdClusterSpec['backup'] = {
   destination: { s3: { endpoint: 'https://s3.example.org', bucket: 'etcd', credentialsSecretRef: { name: 's3' } } },
 };
 
-const composed = (spec: Partial<EtcdClusterSpec>, observed?: object): RunFunctionResponse =>
+const composed = (spec: Partial<EtcdClusterSpec>, observed?: object, second?: object): RunFunctionResponse =>
   composeBackup({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Backup' },
     observed: {
       composite: observedCluster(spec),
-      resources: observed === undefined ? {} : { [SCHEDULE_KEY]: { resource: observed } },
+      resources: {
+        ...(observed && { [SCHEDULE_KEY]: { resource: observed } }),
+        ...(second && { [SECOND_SCHEDULE_KEY]: { resource: second } }),
+      },
     },
   });
 
-const withCondition = (status: string): object => ({
+const withCondition = (status: string, reason = 'BackupFailed'): object => ({
   metadata: { name: 'demo' },
-  status: { conditions: [{ type: 'BackupHealthy', status, reason: 'BackupFailed', message: 'no space' }] },
+  status: { conditions: [{ type: 'BackupHealthy', status, reason, message: 'no space' }] },
 });
 
 describe('the Backup step', () => {
@@ -104,5 +107,50 @@ describe('the Backup step', () => {
       { type: 'BackupHealthy', status: 'False', reason: 'BackupFailed', message: 'no space' },
     ]);
     assert.equal(composed({ backup }).conditions?.[0]?.status, 'Unknown');
+  });
+});
+
+describe('a second store', () => {
+  const encryption = { keySecretRef: { name: 'keys' } };
+  const copies = { pvc: { claimName: 'copies' } };
+  const first = { ...backup, continuous: { keepFor: '1d' }, destination: { ...backup.destination, encryption } };
+  const spec = { backup: { ...first, second: { destination: copies } } };
+
+  test('gets a schedule that inherits what it does not set, including the encryption', () => {
+    const schedules = (second: object) => {
+      const { resources = {} } =
+        composed({ backup: { ...first, second: { destination: copies, ...second } } }).desired ?? {};
+      return Object.values(resources).map(({ resource }) => (resource as { spec: object }).spec);
+    };
+    const own = { clusterRef: { name: 'demo' }, ...first };
+    assert.deepEqual(schedules({}), [own, { ...own, destination: { ...copies, encryption } }]);
+    const destination = { ...copies, encryption: { keySecretRef: { name: 'other' } } };
+    assert.deepEqual(schedules({ destination, retention: { maxAge: '90d' }, keepFor: '30d' }), [
+      own,
+      { ...own, destination, retention: { maxAge: '90d' }, continuous: { keepFor: '30d' } },
+    ]);
+  });
+
+  test('has its lag in the status', () => {
+    const archive = { archivedUntil: '2026-11-30T12:00:00Z', lagSeconds: 90 };
+    assert.partialDeepStrictEqual(composed(spec, {}, { status: { archive } }).desired?.composite?.resource, {
+      status: { backups: { second: { schedule: 'demo-second', ...archive } } },
+    });
+  });
+
+  test('makes BackupHealthy report the worse of the two stores', () => {
+    const health = (one: object, other?: object): string => {
+      const [{ status, message = '' } = {}] = composed(spec, one, other).conditions ?? [];
+      return `${status} ${message.startsWith('spec.backup.second') ? 'second' : 'first'}`;
+    };
+    const [good, bad, pending] = [
+      withCondition('True'),
+      withCondition('False'),
+      withCondition('False', 'ArchivePending'),
+    ];
+    assert.deepEqual(
+      [health(good, good), health(good, bad), health(bad, bad), health(pending, bad), health(bad), health(good)],
+      ['True first', 'False second', 'False first', 'False second', 'False first', 'Unknown second'],
+    );
   });
 });

@@ -1,7 +1,12 @@
-/** The `Backup` step composes the cluster's EtcdSnapshotSchedule and copies its status to the EtcdCluster. */
-import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
+/** The `Backup` step composes an EtcdSnapshotSchedule for each store and copies their status to the EtcdCluster. */
+import { secondBackup, secondScheduleName } from '../../api/backup/second.ts';
+import type {
+  EtcdSnapshotScheduleSpec,
+  EtcdSnapshotScheduleStatus,
+} from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
 import { ttlSeconds } from '../composing/cluster-state.ts';
@@ -12,6 +17,7 @@ import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 
 export const SCHEDULE_KEY = 'backup';
+export const SECOND_SCHEDULE_KEY = 'backup-second';
 
 export const composeBackup: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
@@ -24,29 +30,45 @@ export const composeBackup: Compose = handleRenderErrors((request) => {
       ttlSeconds: ttlSeconds(request, cluster),
     });
   }
+  const { second: _, ...first } = cluster.spec.backup;
+  const second = secondBackup(cluster.spec.backup);
+  const secondName = second && secondScheduleName(cluster.name);
   return respond(request, {
-    composite: withBackupStatus(request),
-    resources: { [SCHEDULE_KEY]: renderSchedule(request, cluster, cluster.spec.backup) },
-    conditions: [backupHealthyCondition(request)],
+    composite: withBackupStatus(request, secondName),
+    resources: {
+      [SCHEDULE_KEY]: renderSchedule(cluster, cluster.name, first, observedSchedule(request, SCHEDULE_KEY)),
+      ...(second && {
+        [SECOND_SCHEDULE_KEY]: renderSchedule(
+          cluster,
+          secondScheduleName(cluster.name),
+          second,
+          observedSchedule(request, SECOND_SCHEDULE_KEY),
+        ),
+      }),
+    },
+    conditions: [backupHealthyCondition(request, secondName)],
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 
-const observedSchedule = (request: RunFunctionRequest): object | undefined =>
-  request.observed?.resources?.[SCHEDULE_KEY]?.resource;
+const observedSchedule = (request: RunFunctionRequest, key: string): object | undefined =>
+  request.observed?.resources?.[key]?.resource;
+
+const scheduleStatus = (request: RunFunctionRequest, key: string): EtcdSnapshotScheduleStatus =>
+  asRecord(asRecord(observedSchedule(request, key)).status);
 
 const renderSchedule = (
-  request: RunFunctionRequest,
   cluster: Cluster,
-  backup: NonNullable<Cluster['spec']['backup']>,
+  name: string,
+  backup: Omit<EtcdSnapshotScheduleSpec, 'clusterRef'>,
+  observed: object | undefined,
 ): Resource => {
-  const observed = observedSchedule(request);
   return {
     resource: {
       apiVersion: API_VERSION,
       kind: 'EtcdSnapshotSchedule',
       metadata: {
-        name: cluster.name,
+        name,
         namespace: cluster.namespace,
         ...buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.generated]: 'true' }),
       },
@@ -58,10 +80,16 @@ const renderSchedule = (
   };
 };
 
+const secondStatus = (request: RunFunctionRequest, schedule: string): object => {
+  const { lastSuccessfulTime, archive } = scheduleStatus(request, SECOND_SCHEDULE_KEY);
+  const { archivedUntil, lagSeconds } = archive ?? {};
+  return omitUndefined({ schedule, lastSuccessfulTime, archivedUntil, lagSeconds });
+};
+
 /** Copies the schedule's status to the EtcdCluster. It reports timestamps because ages would need constant writes. */
-const withBackupStatus = (request: RunFunctionRequest): Resource => {
+const withBackupStatus = (request: RunFunctionRequest, secondName: string | undefined): Resource => {
   const before = asRecord(request.desired?.composite?.resource);
-  const status = asRecord(asRecord(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;
+  const status = scheduleStatus(request, SCHEDULE_KEY);
   const { lastSnapshot, lastSuccessfulTime, lastProvenTime, lastProof, archive, otherHistory } = status;
   const backups = Object.entries({
     lastSnapshot,
@@ -71,6 +99,7 @@ const withBackupStatus = (request: RunFunctionRequest): Resource => {
     lastProvenTime,
     archive,
     otherHistory,
+    second: secondName && secondStatus(request, secondName),
   }).filter(([, value]) => value !== undefined);
   return {
     resource: {
@@ -91,10 +120,22 @@ const NOT_CONFIGURED: Condition = {
   message: 'spec.backup was removed.',
 };
 
-const backupHealthyCondition = (request: RunFunctionRequest): Condition =>
-  findCondition(observedSchedule(request), BACKUP_HEALTHY) ?? {
+const scheduleHealth = (request: RunFunctionRequest, key: string): Condition =>
+  findCondition(observedSchedule(request, key), BACKUP_HEALTHY) ?? {
     type: BACKUP_HEALTHY,
     status: 'Unknown',
     reason: 'BackupPending' satisfies Reason,
     message: 'No snapshot has been taken yet.',
   };
+
+/** A store that has merely stored nothing yet must not hide the failure of the other. */
+const severity = ({ status, reason }: Condition): number =>
+  status === 'True' ? 0 : status === 'Unknown' || reason === 'BackupPending' || reason === 'ArchivePending' ? 1 : 2;
+
+const backupHealthyCondition = (request: RunFunctionRequest, secondName: string | undefined): Condition => {
+  const first = scheduleHealth(request, SCHEDULE_KEY);
+  const second = scheduleHealth(request, SECOND_SCHEDULE_KEY);
+  return secondName === undefined || severity(second) <= severity(first)
+    ? first
+    : { ...second, message: `spec.backup.second (EtcdSnapshotSchedule ${secondName}): ${second.message}` };
+};

@@ -218,6 +218,8 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'bootstrap.restore.source': 'an object',
   backup: 'an object',
   'backup.destination': 'an object',
+  'backup.second': 'an object',
+  'backup.second.destination': 'an object',
   image: 'an object',
   'image.repository': 'a string',
   progressDeadlineSeconds: 'an integer',

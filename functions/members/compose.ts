@@ -1,5 +1,6 @@
 /** The `Members` step composes the EtcdQuorum, one EtcdMember per slot, and the EtcdDefragPolicy. */
 
+import { secondDestination } from '../../api/backup/second.ts';
 import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
@@ -276,4 +277,7 @@ const pendingTakeover = (request: RunFunctionRequest, { name, status }: Cluster)
 const backupSpec = ({ spec: { bootstrap, backup } }: Cluster): EtcdQuorum['spec']['backup'] =>
   backup === undefined || (backup.ifExists ?? bootstrap?.restore) === undefined
     ? undefined
-    : { destination: backup.destination, ...omitUndefined({ ifExists: backup.ifExists }) };
+    : {
+        destination: backup.destination,
+        ...omitUndefined({ ifExists: backup.ifExists, second: secondDestination(backup) }),
+      };

@@ -30,6 +30,7 @@ export const ATOMIC_FIELDS = [
   'tls.peer',
   'affinity',
   'backup.destination',
+  'backup.second.destination',
   'helperPods.resources',
   'helperPods.proofVolume',
 ];

@@ -49,7 +49,8 @@ const oneStore = (field: string): string => `(${field}.hasValue() ? [${field}.va
 /** The fields in each kind's spec that refer to a snapshot store. */
 const STORES: ByKind = {
   EtcdCluster: (spec) =>
-    `[${spec}.?backup.?destination, ${spec}.?bootstrap.?restore.?source, ${spec}.?recovery.?source]` +
+    `[${spec}.?backup.?destination, ${spec}.?backup.?second.?destination, ` +
+    `${spec}.?bootstrap.?restore.?source, ${spec}.?recovery.?source]` +
     '.filter(store, store.hasValue()).map(store, store.value())',
   EtcdSnapshot: (spec) => oneStore(`${spec}.?destination`),
   EtcdSnapshotSchedule: (spec) => oneStore(`${spec}.?destination`),

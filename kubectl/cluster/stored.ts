@@ -1,6 +1,7 @@
 /** What a cluster's backup destination holds, as `restore` and `snapshot list` report it. */
 
 import type { StoredBackups, StoredHistory } from '../../api/backup/histories.ts';
+import { secondDestination, secondScheduleName } from '../../api/backup/second.ts';
 import { addressOf } from '../../api/backup/stores.ts';
 import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
 import { isClusterID } from '../../api/names.ts';
@@ -62,6 +63,34 @@ export const backupDestination = ({
     all[0]?.spec,
     ifKnown(snapshots)?.findLast(({ status }) => status?.phase === 'Complete')?.spec,
   ].find((one) => one?.destination !== undefined)?.destination;
+};
+
+/** The destination of `spec.backup.second`, from the same sources. */
+export const secondBackupDestination = ({
+  name,
+  etcdCluster,
+  quorum,
+  schedules,
+}: ObservedCluster): EtcdSnapshotDestination | undefined => {
+  const backup = ifKnown(etcdCluster)?.spec.backup;
+  const schedule = (schedules && ifKnown(schedules))?.find(
+    ({ metadata }) => metadata.name === secondScheduleName(name),
+  );
+  return schedule?.spec.destination ?? ifKnown(quorum)?.spec.backup?.second ?? (backup && secondDestination(backup));
+};
+
+/** The destination whose endpoint, credentials and keys apply to a URI: the second one only if the URI is in it. */
+export const destinationOfURI = (
+  uri: string,
+  observed: ObservedCluster,
+  first = backupDestination(observed),
+): EtcdSnapshotDestination | undefined => {
+  const second = secondBackupDestination(observed);
+  const contains = (destination: EtcdSnapshotDestination | undefined): boolean => {
+    const { uri: bucket, key = '' } = addressOf(destination ?? {}) ?? {};
+    return uri.startsWith(`${bucket}/${key.replace(/^\/+/, '')}`);
+  };
+  return contains(second) && !contains(first) ? second : first;
 };
 
 export const snapshotDirectory = ({ archiveURI }: Pick<StoredBackups, 'archiveURI'>): string =>

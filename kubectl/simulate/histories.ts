@@ -15,6 +15,7 @@ import {
   type ListedHistory,
   type SpecEdit,
   type StoreContents,
+  secondBackupDestination,
   snapshotDirectory,
 } from '../cluster/stored.ts';
 import { shellQuote } from '../util/shell-quote.ts';
@@ -171,8 +172,10 @@ const waysWhileRunning = (
   const quorum = ifKnown(observed.quorum);
   const phase = quorum?.status?.phase;
   // A restore finds its endpoint and credentials in the live cluster, whatever a manifest says.
-  const own = backupDestination(observed);
-  if (!isSameAddress(own && { destination: own }, { destination })) return { actions: [], edits: [] };
+  const isOwn = [backupDestination(observed), secondBackupDestination(observed)].some((own) =>
+    isSameAddress(own && { destination: own }, { destination }),
+  );
+  if (!isOwn) return { actions: [], edits: [] };
   const canRestore = phase !== 'QuorumLost' && phase !== 'Paused' && quorum?.spec.medium !== 'Memory';
   const hasOther = histories.some((one) => !one.isCurrent && one.replacedBy.length === 0 && hasData(one));
   return {
@@ -221,8 +224,11 @@ export const describeStore = (backups: StoredBackups, context: StoreContext): St
     };
   };
   const histories = backups.histories.map(listed);
+  const second = secondBackupDestination(observed);
+  const isSecond = isSameAddress(second && { destination: second }, context);
   const points = histories
-    .filter(({ isCurrent }) => !isCurrent)
+    // Without a URI, `restore --at` reads only the first store.
+    .filter(({ isCurrent }) => !isCurrent || isSecond)
     .toSorted((a, b) => Math.sign(a.replacedBy.length) - Math.sign(b.replacedBy.length))
     .flatMap((one) => findLastPoint(one, backups.archiveURI))
     .slice(0, MAX_OFFERED);

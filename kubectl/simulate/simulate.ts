@@ -11,7 +11,7 @@ import { API_VERSION } from '../../api/names.ts';
 import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { equalJson } from '../../api/util/equal-json.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { SCHEDULE_KEY } from '../../functions/backup/compose.ts';
+import { SCHEDULE_KEY, SECOND_SCHEDULE_KEY } from '../../functions/backup/compose.ts';
 import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
 import { type ClusterInNamespace, type Rendered, render } from '../../functions/policy/pipeline.ts';
@@ -224,14 +224,21 @@ export const simulate = (
     (objects) => rendered(desired, objects).objects,
     hashes,
   );
-  // The rendered schedule includes what policies add to spec.backup.
-  const backup = ({ objects }: Rendered) => (objects[SCHEDULE_KEY] as EtcdSnapshotSchedule | undefined)?.spec;
-  const { continuous, suspend } = backup(first) ?? {};
+  const { continuous, suspend } = scheduleSpec(first.objects, SCHEDULE_KEY) ?? {};
   // The copy has no archiver, so the planner never closes the archive in the simulation.
   const closes = continuous !== undefined && suspend !== true && run.steps.some((step) => step.do === 'StopMember');
-  const remarks = [...archiveRemarks(backup(before), backup(first)), ...(closes ? [CLOSES_ARCHIVE] : [])];
+  const changes = (key: string) => archiveRemarks(scheduleSpec(before.objects, key), scheduleSpec(first.objects, key));
+  const remarks = [
+    ...changes(SCHEDULE_KEY),
+    ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
+    ...(closes ? [CLOSES_ARCHIVE] : []),
+  ];
   return { ...omitUndefined({ refusal }), ...run, remarks, objects: diffObjects(before.objects, first.objects) };
 };
+
+/** A rendered schedule includes what policies add to spec.backup. */
+const scheduleSpec = (objects: Rendered['objects'], key: string): EtcdSnapshotSchedule['spec'] | undefined =>
+  (objects[key] as EtcdSnapshotSchedule | undefined)?.spec;
 
 /** The objects of a new cluster, or why it would be rejected. */
 export const simulateNew = (
@@ -243,6 +250,7 @@ export const simulateNew = (
   readonly members: readonly EtcdMember[];
   readonly quorum: EtcdQuorum | undefined;
   readonly backup: EtcdSnapshotSchedule['spec'] | undefined;
+  readonly second: EtcdSnapshotSchedule['spec'] | undefined;
 } => {
   const { objects, problems, refusal } = render(steps, { name, namespace, namespaceLabels, spec }, policies);
   const [problem] = problems;
@@ -254,6 +262,7 @@ export const simulateNew = (
     objects: diffObjects({}, objects),
     members: Object.values(objects).filter(isMember),
     quorum: objects[QUORUM_KEY] as EtcdQuorum | undefined,
-    backup: (objects[SCHEDULE_KEY] as EtcdSnapshotSchedule | undefined)?.spec,
+    backup: scheduleSpec(objects, SCHEDULE_KEY),
+    second: scheduleSpec(objects, SECOND_SCHEDULE_KEY),
   };
 };

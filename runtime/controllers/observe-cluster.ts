@@ -16,7 +16,7 @@ import { observedAuth, servingVoters } from './certificates/observed-auth.ts';
 import { withPresentedCertificates } from './certificates/presented-certificates.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from './context.ts';
 import { observedDefrags } from './defragmentation/observe.ts';
-import { observeSearchPod } from './histories/search-pod.ts';
+import { observeSearchPods } from './histories/search-pod.ts';
 import { observeForeign } from './members/foreign.ts';
 import { isEarlyVolume, isPlaceholder, observedEarly } from './members/observed-early-volumes.ts';
 import { observeRetainedVolumes } from './members/retained.ts';
@@ -147,7 +147,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...takeover,
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
-    ...omitUndefined({ archive, searchPod: await observeSearchPod(ctx, cluster, quorum, signal) }),
+    ...omitUndefined({ archive, searchPods: await observeSearchPods(ctx, cluster, quorum, signal) }),
     timeouts: ctx.nodeTimeouts,
     agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),

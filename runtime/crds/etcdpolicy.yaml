@@ -123,6 +123,10 @@ spec:
                       type: object
                       description: Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
                       required: [schedule, destination]
+                      x-kubernetes-validations:
+                        - rule: '!has(self.second) || dyn(self.second.destination) != dyn(self.destination)'
+                          fieldPath: .second.destination
+                          message: spec.defaults.backup.second.destination equals spec.defaults.backup.destination; name another store
                       properties:
                         schedule: {type: string, minLength: 1, maxLength: 100, description: 'Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 * * * *" (every half hour).'}
                         timeZone: {type: string, minLength: 1, maxLength: 64, description: 'Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.'}
@@ -280,6 +284,150 @@ spec:
                                   required: [name]
                                   properties:
                                     name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        second:
+                          type: object
+                          description: A second store, which gets its own snapshots and archive straight from etcd, so that neither store delays the other or passes on a deletion. It inherits the other fields of spec.backup. A cluster without volumes reads both stores, and restores from the one that is ahead.
+                          required: [destination]
+                          properties:
+                            retention:
+                              type: object
+                              description: Replaces spec.backup.retention for this store.
+                              properties:
+                                keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of most recent snapshots to keep.}
+                                keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.}
+                                keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: "Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count."}
+                                maxAge: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,8}(m|h|d)$', description: 'Maximum age of a snapshot, in minutes, hours or days, such as 90d.'}
+                                maxTotalSize: {type: string, maxLength: 24, pattern: '^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$', description: 'Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.'}
+                            keepFor: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,5}(m|h|d)$', description: Replaces spec.backup.continuous.keepFor for this store.}
+                            destination:
+                              type: object
+                              description: Location of the second store. Its encryption defaults to that of the first.
+                              x-kubernetes-validations:
+                                - rule: '[has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(given, given).size() == 1'
+                                  message: spec.defaults.backup.second.destination must have exactly one of s3, azure, gcs and pvc; set one and remove any others
+                              properties:
+                                s3:
+                                  type: object
+                                  description: An S3-compatible bucket.
+                                  required: [endpoint, bucket]
+                                  x-kubernetes-validations:
+                                    - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.s3.endpoint must be a URL; use the form https://s3.example.org
+                                    - rule: '!self.endpoint.contains("@")'
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                                  properties:
+                                    endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
+                                    bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                                    key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                                    region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                                    forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
+                                    credentialsSecretRef:
+                                      type: object
+                                      description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                    serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
+                                    caBundleSecretRef:
+                                      type: object
+                                      description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                    checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
+                                    serverSideEncryption:
+                                      type: object
+                                      description: Server-side encryption to request.
+                                      required: [mode]
+                                      x-kubernetes-validations:
+                                        - rule: "!has(self.kmsKeyID) || self.mode == 'aws:kms'"
+                                          fieldPath: .kmsKeyID
+                                          message: spec.defaults.backup.second.destination.s3.serverSideEncryption.kmsKeyID requires mode aws:kms; set that mode, or remove kmsKeyID
+                                      properties:
+                                        mode: {type: string, enum: [AES256, aws:kms], description: 'AES256 for server-managed keys, or aws:kms for a KMS key.'}
+                                        kmsKeyID: {type: string, maxLength: 2048, description: ID of the KMS key.}
+                                azure:
+                                  type: object
+                                  description: A container of Azure Blob Storage.
+                                  required: [endpoint, container]
+                                  x-kubernetes-validations:
+                                    - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
+                                    - rule: '!self.endpoint.contains("@")'
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                                    - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  properties:
+                                    endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
+                                    container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
+                                    key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                                    credentialsSecretRef:
+                                      type: object
+                                      description: Secret in the same namespace with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_URL. If unset, the Pod uses the workload identity of serviceAccountName.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                    serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
+                                    caBundleSecretRef:
+                                      type: object
+                                      description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                gcs:
+                                  type: object
+                                  description: A bucket of Google Cloud Storage.
+                                  required: [bucket]
+                                  x-kubernetes-validations:
+                                    - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
+                                    - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                                    - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
+                                      fieldPath: .endpoint
+                                      message: spec.defaults.backup.second.destination.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  properties:
+                                    endpoint: {type: string, minLength: 1, maxLength: 512, description: 'A regional, private or sovereign endpoint. Defaults to https://storage.googleapis.com.'}
+                                    bucket: {type: string, minLength: 3, maxLength: 222, description: Name of an existing bucket.}
+                                    key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                                    credentialsSecretRef:
+                                      type: object
+                                      description: Secret in the same namespace with a service account key in credentials.json. If unset, the Pod uses the workload identity of serviceAccountName.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                    serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
+                                    caBundleSecretRef:
+                                      type: object
+                                      description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                pvc:
+                                  type: object
+                                  description: A PersistentVolumeClaim in the same namespace.
+                                  required: [claimName]
+                                  properties:
+                                    claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                    subPath: {type: string, maxLength: 512, description: Directory on the volume under which snapshots are stored.}
+                                encryption:
+                                  type: object
+                                  description: Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
+                                  required: [keySecretRef]
+                                  properties:
+                                    keySecretRef:
+                                      type: object
+                                      description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
+                                      required: [name]
+                                      properties:
+                                        name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
                     storage:
                       type: object
                       description: Data storage of the members.

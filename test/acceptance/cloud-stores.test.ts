@@ -1,11 +1,12 @@
 /** Azure Blob Storage and Google Cloud Storage, as far as Azurite and fake-gcs-server emulate them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { rename } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { addressOf } from '../../api/backup/stores.ts';
-import { API_VERSION } from '../../api/names.ts';
 import { createAzureStore } from '../../runtime/adapters/azure/azure-store.ts';
 import { hostAddress } from '../cluster/layout.ts';
 import { azurite, type Emulator, fakeGcs } from '../contract/cloud-emulators.ts';
@@ -164,44 +165,51 @@ describe('on the cluster', { concurrency: true }, () => {
     );
 
   test(
-    'with a second schedule to Azure, the cluster outlives its S3 bucket and its namespace',
+    'with Azure as the second store, the same manifest outlives the S3 bucket and the namespace',
     inNamespace('second-store', async (ns, t) => {
       await using server = await s3Server({ host: hostAddress });
-      const { endpoint, bucket } = await server.bucket('first');
+      const bucket = await server.bucket('first');
       const { accessKeyId: AWS_ACCESS_KEY_ID, secretAccessKey: AWS_SECRET_ACCESS_KEY } = server.credentials;
       const stringData = { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, ...emulators.azure.secret };
       const credentials = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'store' }, stringData };
-      const backup = { schedule: '0 0 1 1 *', continuous: {}, ifExists: 'Restore' } as const;
-      const first = { ...backup, destination: { s3: { endpoint, bucket, credentialsSecretRef: { name: 'store' } } } };
-      const second = { ...backup, destination: emulators.azure.destination };
-      const schedule = {
-        apiVersion: API_VERSION,
-        kind: 'EtcdSnapshotSchedule',
-        metadata: { name: 'demo-second' },
-        spec: { clusterRef: { name: 'demo' }, ...second },
-      };
-      await ns.apply(credentials, etcdCluster('demo', { replicas: 1, backup: first }), schedule);
+      const s3 = { endpoint: bucket.endpoint, bucket: bucket.bucket, credentialsSecretRef: { name: 'store' } };
+      const backup = {
+        schedule: '0 0 1 1 *',
+        continuous: {},
+        ifExists: 'Restore',
+        destination: { s3, encryption: { keySecretRef: { name: 'keys' } } },
+        second: { destination: emulators.azure.destination },
+      } as const;
+      const files = [credentials, keySecret('keys'), etcdCluster('demo', { replicas: 1, backup })];
+      await ns.apply(...files);
       await ready(ns, 'demo', SLOW);
-      for (const name of ['demo', 'demo-second'])
-        await condition(
-          async () => (await ns.get(allKinds.etcdsnapshotschedules, name)) ?? {},
-          'BackupHealthy',
-          { status: 'True' },
-          SLOW,
-        );
+      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW);
+      assert.ok((await getCluster(ns, 'demo')).status?.backups?.second?.archivedUntil);
+
       await using writes = await writer(ns, 'demo');
-      await server.kill();
+      await pause(5_000);
+      await rename(join(server.directory, bucket.bucket), join(server.directory, 'destroyed'));
       await pause(10_000);
       await loseNamespace(ns);
       const { acknowledged } = writes.stats();
       await writes[Symbol.asyncDispose]();
 
-      await ns.apply(credentials, etcdCluster('demo', { replicas: 1, backup: second }));
+      await ns.apply(...files);
       await ready(ns, 'demo', SLOW);
       const { lost } = await writes.stop(await anyMember(ns));
       const lostMs = (lost.at(-1)?.at ?? 0) - (lost[0]?.at ?? 0);
       t.diagnostic(`lost ${lost.length} of ${acknowledged} writes, from ${Math.round(lostMs)} ms`);
-      assert.ok(lost.length < acknowledged && lostMs < 10_000, 'the writes after the loss of the bucket are restored');
+      assert.ok(lost.length < acknowledged && lostMs < 5_000, 'the writes after the loss of the bucket are restored');
+      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'False', reason: 'StoreMissing' }, SLOW);
+
+      // The first store is still gone, and the running cluster is restored with a command from the listing.
+      await put(ns, await anyMember(ns), 'key', 'archived');
+      await pause(5_000);
+      const terminal = await openTerminal(ns, t);
+      const { output: listing } = await terminal.run('kubectl etcd restore demo --second');
+      const [command] = /kubectl etcd restore demo \S*az:\S+ --at latest .*/.exec(listing) ?? assert.fail(listing);
+      await terminal.type(`${command} --yes`, /is serving the restored data/);
+      assert.equal(await read(ns, await anyMember(ns), 'key'), 'archived');
     }),
   );
 });

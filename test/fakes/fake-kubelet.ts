@@ -76,7 +76,7 @@ export type FakeKubelet = {
   /** Makes every further start of etcd in Pods with a matching name fail in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
   /** Sets what a search of the backup destination reports, or the error with which it fails. */
-  setSearchResult(result: SearchReport | string): void;
+  setSearchResult(result: SearchReport | string, ofSecondStore?: SearchReport | string): void;
   /** Keeps seed Pods with a matching name from completing. */
   holdSeedPods(pattern: RegExp | undefined): void;
   /** From now on, seed Pods have a sidecar with this name that never exits, as a service mesh injects it. */
@@ -154,7 +154,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let unschedulable: RegExp | undefined;
   let unbound: RegExp | undefined;
   let pulling: RegExp | undefined;
-  let searchResult: SearchReport | string = { message: 'no backups' };
+  let searchResults: readonly (SearchReport | string)[] = [{ message: 'no backups' }];
   let heldSeeds: RegExp | undefined;
   let sidecar: string | undefined;
   let changes = 0;
@@ -442,6 +442,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       return;
     }
     const isSearch = pod.spec?.containers[0]?.command?.includes('search') === true;
+    const searchResult = searchResults.at(pod.metadata.name.endsWith('-search-2') ? -1 : 0);
     const revision = isSearch ? undefined : restoreInto(pod, record.disk);
     const done = isSearch ? typeof searchResult !== 'string' : revision !== undefined;
     const message = isSearch
@@ -642,8 +643,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       unbound = pattern;
     },
     failStarts: (pattern, failure) => void failures.push([pattern, failure]),
-    setSearchResult: (result) => {
-      searchResult = result;
+    setSearchResult: (result, ofSecondStore = result) => {
+      searchResults = [result, ofSecondStore];
     },
     holdSeedPods: (pattern) => {
       heldSeeds = pattern;

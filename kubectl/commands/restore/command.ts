@@ -166,7 +166,8 @@ Without a snapshot or target, a temporary Pod lists what the backup destination 
 
 A file is pvc://CLAIM/PATH or s3://BUCKET/KEY (az:// for Azure, gs:// for GCS),
 and may be compressed with gzip.
-For a bucket, the endpoint and credentials are those of spec.backup.destination.
+For a bucket, the endpoint and credentials are those of spec.backup.destination,
+or of spec.backup.second if the URI is in that store.
 
 A target is a time with its zone (2026-12-24T09:14:00Z), an age (90s, 5m, 1h30m),
 a revision (90412), latest, or closed for the final revision of a paused or deleted cluster.
@@ -179,6 +180,8 @@ ${TASK_CODES_TEXT}`,
       rest: [snapshot],
       options,
     } = args;
+    if (options.second === true && (snapshot ?? options.at) !== undefined)
+      throw new CommandError('--second only lists the backups. To restore from that store, pass a URI from the list.');
     const [decrypt, skipHashCheck] = [options.decrypt === true, options.skipHashCheck === true];
     if (decrypt && !isFileURI(snapshot ?? '')) throw new CommandError('--decrypt requires the URI of a file.');
     const selection = parseSelection(options);

@@ -18,7 +18,7 @@ import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts'
 import { ARCHIVING_SUSPENDED, isArchiveSuspended, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { backupDestination, contentsOf, type StoreListing } from '../../cluster/stored.ts';
+import { backupDestination, contentsOf, destinationOfURI, type StoreListing } from '../../cluster/stored.ts';
 import { since } from '../../util/terminal.ts';
 import {
   describeTargetLoss,
@@ -352,7 +352,7 @@ const selectSnapshot = (
   kubectl: Kubectl,
 ): Selection => {
   if (isFileURI(wanted)) {
-    const destination = backupDestination(observed);
+    const destination = destinationOfURI(wanted, observed);
     const file = parseFileURI(wanted, destination);
     if ('refusal' in file) return file;
     const encryption = decrypt ? destination?.encryption : undefined;
@@ -396,7 +396,7 @@ const selectArchive = (
       ? { source: { archive }, loses: describeTargetLoss(observed, archive, revision) }
       : { refusal };
   }
-  const backup = (observed.schedule && ifKnown(observed.schedule)?.spec.destination) ?? backupDestination(observed);
+  const backup = destinationOfURI(uri, observed, observed.schedule && ifKnown(observed.schedule)?.spec.destination);
   const directory = parseFileURI(uri, backup);
   if ('refusal' in directory) return directory;
   return {

@@ -1,6 +1,7 @@
 /** Reads a cluster's backup destination through a temporary Pod, for `snapshot list` and `restore`. */
 import { randomBytes } from 'node:crypto';
 import type { StoredBackups } from '../../../api/backup/histories.ts';
+import { secondDestination } from '../../../api/backup/second.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { HelperSource } from '../../../api/helper-pod.ts';
@@ -16,7 +17,12 @@ import { buildStorePod } from '../../cli/store-pod.ts';
 import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { ifKnown, missingIn, type ObservedCluster } from '../../cluster/observed.ts';
 import { newestUsable } from '../../cluster/status.ts';
-import { backupDestination, isStoredBackups, type StoreListing } from '../../cluster/stored.ts';
+import {
+  backupDestination,
+  isStoredBackups,
+  type StoreListing,
+  secondBackupDestination,
+} from '../../cluster/stored.ts';
 
 /** A manifest may leave its destination to a policy. Without permission to read policies, it is taken as written. */
 const renderManifest = async (reader: Reader, { name, namespace }: ObservedCluster, { spec }: EtcdCluster) => {
@@ -26,7 +32,8 @@ const renderManifest = async (reader: Reader, { name, namespace }: ObservedClust
     throw error;
   });
   const rendered = found && simulateNew(found.installed, name, namespace, spec);
-  return { backup: rendered?.backup ?? spec.backup, member: rendered?.members[0]?.spec };
+  const second = rendered?.second?.destination ?? (spec.backup && secondDestination(spec.backup));
+  return { backup: rendered?.backup ?? spec.backup, second, member: rendered?.members[0]?.spec };
 };
 
 /** Few users may read the operator's namespace. */
@@ -107,7 +114,11 @@ export const readStore = async (
   const live = ifKnown(observed.etcdCluster);
   const quorum = ifKnown(observed.quorum);
   const rendered = manifest && (await renderManifest(createReader(connection, ctx), observed, manifest));
-  const destination = rendered === undefined ? backupDestination(observed) : rendered.backup?.destination;
+  const first = rendered === undefined ? backupDestination(observed) : rendered.backup?.destination;
+  const second = rendered === undefined ? secondBackupDestination(observed) : rendered.second;
+  if (options.second === true && second === undefined)
+    throw new CommandError(`--second needs spec.backup.second, which ${observed.name} lacks.`);
+  const destination = options.second === true ? second : first;
   if (destination === undefined) {
     if (manifest !== undefined) return { read: false, why: 'The manifest has no spec.backup.destination.' };
     const [missing] = missingIn([observed.etcdCluster, observed.schedules ?? observed.quorum]);
@@ -128,6 +139,7 @@ export const readStore = async (
     });
   } catch (error) {
     if (ctx.signal.aborted || !(error instanceof CommandError || isKubeError(error))) throw error;
-    return { read: false, why: error.message };
+    const hint = second === undefined || second === destination ? '' : ' To list the second store, add --second.';
+    return { read: false, why: `${error.message}${hint}` };
   }
 };

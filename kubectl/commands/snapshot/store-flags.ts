@@ -10,6 +10,7 @@ export const STORE_LISTING_OPTIONS = [
     flags: '-f, --filename <file>',
     description: 'List the backups of the EtcdCluster in this file, which need not exist',
   },
+  { flags: '--second', description: 'List the store of spec.backup.second instead of the first' },
   { flags: '--no-store', description: 'Do not start a temporary Pod to read the backup destination' },
   ...STORE_POD_OPTIONS,
 ];

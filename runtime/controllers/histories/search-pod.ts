@@ -1,7 +1,7 @@
-/** Observes the Pod that reads the backup destination before bootstrap. It is too short-lived to be worth a cache. */
+/** Observes the Pods that read the backup destinations before bootstrap. They are too short-lived to be worth a cache. */
 
 import { known, unknownFromError } from '../../core/cluster/fact.ts';
-import type { Observed, ObservedQuorum } from '../../core/cluster/observed.ts';
+import type { Observed, ObservedQuorum, ObservedSearchPod } from '../../core/cluster/observed.ts';
 import { searchPodName } from '../../core/histories/search.ts';
 import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { resources } from '../../ports/kube.ts';
@@ -11,27 +11,38 @@ import { milliseconds } from '../observe/metadata.ts';
 import { observeNodeByName } from '../observe/nodes.ts';
 import { observeSeed } from '../observe/seed-pods.ts';
 
-export const observeSearchPod = async (
+const observeSearchPod = async (
+  ctx: ControllerContext,
+  namespace: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<ObservedSearchPod | undefined> => {
+  const pod = await ctx.kube.get({ resource: resources.pods, namespace, name }, { signal });
+  // Another Pod with this name is not the operator's to delete, and makes the creation fail instead.
+  const seed = pod && (await observeSeed(ctx, pod, signal));
+  if (pod === undefined || seed === undefined) return undefined;
+  const node = pod.spec?.nodeName;
+  return {
+    ...seed,
+    name,
+    uid: pod.metadata.uid,
+    isNodeLost: node !== undefined && isNodeUnavailable(await observeNodeByName(ctx, node, signal)),
+    finishedAt: milliseconds(containerStatus(pod, 'report')?.state?.terminated?.finishedAt),
+  };
+};
+
+export const observeSearchPods = async (
   ctx: ControllerContext,
   { namespace, name: cluster }: ClusterName,
   quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
-): Promise<Observed['searchPod']> => {
+): Promise<Observed['searchPods']> => {
   if (quorum?.spec.backup === undefined || quorum.status.clusterID !== undefined) return undefined;
-  const name = searchPodName(cluster);
+  // The second Pod may be left from a store that has since been removed from the spec.
+  const names = [false, true].map((isSecond) => searchPodName(cluster, isSecond));
   try {
-    const pod = await ctx.kube.get({ resource: resources.pods, namespace, name }, { signal });
-    // Another Pod with this name is not the operator's to delete, and makes the creation fail instead.
-    const seed = pod && (await observeSeed(ctx, pod, signal));
-    if (pod === undefined || seed === undefined) return known(undefined);
-    const node = pod.spec?.nodeName;
-    return known({
-      ...seed,
-      name,
-      uid: pod.metadata.uid,
-      isNodeLost: node !== undefined && isNodeUnavailable(await observeNodeByName(ctx, node, signal)),
-      finishedAt: milliseconds(containerStatus(pod, 'report')?.state?.terminated?.finishedAt),
-    });
+    const pods = await Promise.all(names.map((name) => observeSearchPod(ctx, namespace, name, signal)));
+    return known(pods.filter((pod) => pod !== undefined));
   } catch (error) {
     return unknownFromError(error);
   }

@@ -20,7 +20,8 @@ export const startSearch = async (
   if (member === undefined || quorum === undefined) return DONE;
   if (agentImage === undefined) return { was: 'refused', cause: agentImageUnknown };
   const request = { ...step.options, location: step.location, uid: quorum.controllerUID ?? quorum.uid };
-  const options = { namespace, request, createdFrom: step.createdFrom, member, agentImage, installation };
+  const { name, createdFrom } = step;
+  const options = { name, namespace, request, createdFrom, member, agentImage, installation };
   const placed = await inheritableSource(kube, namespace, member, searchPod(options).spec, signal);
   try {
     await kube.create(resources.pods, searchPod({ ...options, member: placed ?? member }), {
@@ -38,11 +39,13 @@ export const startSearch = async (
   }
 };
 
-/** The Pod goes first, so that a crash repeats the search and no report is ever recorded twice. */
-export const endSearch = async (stepCtx: StepContext, { pod, result }: StepOf<'EndSearch'>): Promise<Outcome> => {
+/** The Pods go first, so that a crash repeats the search and no report is ever recorded twice. */
+export const endSearch = async (stepCtx: StepContext, { pods, result }: StepOf<'EndSearch'>): Promise<Outcome> => {
   const { ctx, observed, signal } = stepCtx;
-  const ref = { resource: resources.pods, namespace: observed.namespace, name: pod.name };
-  await ctx.kube.delete(ref, { uid: pod.uid, gracePeriodSeconds: 0, signal });
+  for (const { name, uid } of pods) {
+    const ref = { resource: resources.pods, namespace: observed.namespace, name };
+    await ctx.kube.delete(ref, { uid, gracePeriodSeconds: 0, signal });
+  }
   if (result === undefined) return DONE;
   const search = { at: new Date(observed.now).toISOString(), ...omitUndefined({ agentImage: ctx.agentImage }) };
   await patchQuorumStatus(stepCtx, { backupSearch: { ...result, ...search } });

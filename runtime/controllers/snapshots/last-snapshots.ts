@@ -74,6 +74,7 @@ const observeEtcdCluster = async (
   const cluster = observedCluster(ctx, namespace, name);
   const schedule = caches.schedules
     .byIndex(key)
+    .filter(({ metadata }) => metadata.name === name)
     .find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid));
   const snapshot = caches.snapshots.get(namespace, lastSnapshotName(name, uid));
   const held = finalizers.includes(LAST_SNAPSHOT_FINALIZER);

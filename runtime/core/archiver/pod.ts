@@ -1,4 +1,5 @@
 /** Builds the Pod that archives every write of a cluster. */
+
 import type { Container, PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { type HelperSource, helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
@@ -11,6 +12,7 @@ import type { MemberAccess } from '../snapshots/snapshot-plan.ts';
 import { HOSTNAME_LABEL } from '../snapshots/store-affinity.ts';
 import { ARCHIVER_REQUEST_ENV, type ArchiverRequest } from '../store/archive.ts';
 import type { Installation } from '../store/installation.ts';
+import { requestVariable } from '../store/request-env.ts';
 import { storeAccess } from '../store/stores.ts';
 
 export const ARCHIVER_CONTAINER = 'archiver';
@@ -33,7 +35,7 @@ export const archiverPod = (options: ArchiverPodOptions): Required<PodTemplateSp
     name: ARCHIVER_CONTAINER,
     image: options.agentImage,
     command: [...AGENT_COMMAND, 'archive'],
-    env: [{ name: ARCHIVER_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
+    env: [requestVariable(ARCHIVER_REQUEST_ENV, request), ...store.env],
     ports: [{ name: 'status', containerPort: AGENT_PORT, protocol: 'TCP' }],
     // Lenient, because a restart discards the writes that are buffered in memory.
     livenessProbe: {

@@ -554,7 +554,7 @@ export type Observed = {
   /** The volumes of a previous etcd with this name. Absent if there are none, or if they do not matter. */
   readonly previousVolumes?: Fact<readonly string[]> | undefined;
   /** Only read before the bootstrap of a cluster that has to search its backups. */
-  readonly searchPod?: Fact<ObservedSearchPod | undefined> | undefined;
+  readonly searchPods?: Fact<readonly ObservedSearchPod[]> | undefined;
   /** Absent if the cluster has no continuous backup. */
   readonly archive?: OwnArchive | undefined;
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */

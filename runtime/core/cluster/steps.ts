@@ -413,9 +413,10 @@ export type Step =
     }
   /** One status write with a resourceVersion precondition, before anything is created. Generates the first token. */
   | { readonly do: 'BeginRestore'; readonly target: string; readonly uri: string; readonly bump: bigint }
-  /** Creates the Pod that reads the backup destination, with the settings of this member. */
+  /** Creates the Pod that reads a backup destination, with the settings of this member. */
   | {
       readonly do: 'StartSearch';
+      readonly name: string;
       readonly member: ObjectName;
       readonly location: StoreLocation;
       readonly createdFrom: string;
@@ -425,10 +426,10 @@ export type Step =
         readonly replaces?: string;
       };
     }
-  /** Deletes that Pod, and records its result if it has one. */
+  /** Deletes such Pods, and records their result if they have one. */
   | {
       readonly do: 'EndSearch';
-      readonly pod: ObjectName;
+      readonly pods: readonly ObjectName[];
       readonly result?: Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'at'>;
     }
   /** Makes etcd reject all writes so that the archive at `uri` can be closed, and then records the time. */

@@ -15,9 +15,11 @@ import { currentSearch, searchFingerprint } from '../restore/initial-source.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
 import { seedFailure, withoutStep } from '../restore/seed-failures.ts';
 import { archiveLocation } from '../store/archive.ts';
+import type { StoreLocation } from '../store/location.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { locationName, readLocation } from '../store/stores.ts';
-import { parseSearchReport, type SearchReport } from './search.ts';
+import { parseSearchReport, type SearchReport, searchPodName } from './search.ts';
+import { combineReports } from './two-stores.ts';
 
 /** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
 const COMMITTING_STEPS: readonly Step['do'][] = ['RecordAttempt', 'BeginRestore', 'AdvanceRestore'];
@@ -43,28 +45,59 @@ const reportOf = ({
 const blocked = ({ reason, message }: SearchReport, recheckMs: number): Step =>
   reason === 'BackupExists' ? { do: 'AskHuman', reason, message } : wait(reason as Reason, message, recheckMs);
 
-const runSearch = (s: Unbootstrapped, backup: NonNullable<Unbootstrapped['quorum']['spec']['backup']>): Step => {
+type Backup = NonNullable<Unbootstrapped['quorum']['spec']['backup']>;
+type SearchedStore = { readonly podName: string; readonly location: StoreLocation };
+
+/** The stores to search, or why one of them is invalid. */
+const storesOf = ({ destination, second }: Backup, cluster: string): readonly SearchedStore[] | string => {
+  const first = readLocation(destination);
+  const other = second && readLocation(second);
+  if (first.kind === 'unclear') return `spec.backup.destination ${first.why}`;
+  if (other?.kind === 'unclear') return `spec.backup.second.destination ${other.why}`;
+  return [first, ...(other === undefined ? [] : [other])].map((location) => ({
+    podName: searchPodName(cluster, location === other),
+    location,
+  }));
+};
+
+const endSearch = ({ quorum }: Unbootstrapped, first: ObservedSearchPod, second?: ObservedSearchPod): Step => {
+  const pods = second === undefined ? [first] : [first, second];
+  const report = second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
+  // A search that merely failed must not discard a volume that took hours to restore.
+  const hasFailed = report.reason !== undefined && pods.some(({ state }) => state !== 'succeeded');
+  const last = hasFailed ? currentSearch(quorum) : undefined;
+  const kept = omitUndefined({ source: last?.source, bump: last?.bump });
+  return { do: 'EndSearch', pods: pods.map(named), result: { request: searchFingerprint(quorum), ...kept, ...report } };
+};
+
+const runSearch = (s: Unbootstrapped, backup: Backup): Step => {
   const { quorum, observed } = s;
-  const destination = readLocation(backup.destination);
-  if (destination.kind === 'unclear')
-    return { do: 'AskHuman', reason: 'RestoreRefused', message: `spec.backup.destination ${destination.why}` };
+  const stores = storesOf(backup, observed.cluster);
+  if (typeof stores === 'string') return { do: 'AskHuman', reason: 'RestoreRefused', message: stores };
   const member = s.slots.find((slot) => !slot.member.deleting)?.member;
   const last = currentSearch(quorum);
+  const where = stores.map(({ location }) => locationName(location)).join(' and ');
   // A repeated search keeps reporting the last result, so that conditions and alerts do not flap.
   const searching =
     last?.reason === undefined
-      ? wait('Bootstrapping', `looking for backups in ${locationName(destination)}`, STARTING_RECHECK_MS)
+      ? wait('Bootstrapping', `looking for backups in ${where}`, STARTING_RECHECK_MS)
       : blocked(last, RETRY_MS);
-  const { searchPod } = observed;
-  if (member === undefined || searchPod?.known !== true) return searching;
-  const pod = searchPod.value;
-  const request = searchFingerprint(quorum);
-  const createdFrom = fingerprint([request, member.restartHash, member.spec.helperPods]);
-  if (pod === undefined) {
+  if (member === undefined || observed.searchPods?.known !== true) return searching;
+  const pods = observed.searchPods.value;
+  const createdFrom = fingerprint([searchFingerprint(quorum), member.restartHash, member.spec.helperPods]);
+  const obsolete = pods.filter(
+    ({ finishedAt = observed.now, ...pod }) =>
+      pod.createdFrom !== createdFrom || pod.isNodeLost || observed.now - finishedAt > MAX_REPORT_AGE_MS,
+  );
+  if (obsolete.length > 0) return { do: 'EndSearch', pods: obsolete.map(named) };
+  const found = stores.map(({ podName }) => pods.find(({ name }) => name === podName));
+  const unsearched = stores[found.indexOf(undefined)];
+  if (unsearched !== undefined) {
     return {
       do: 'StartSearch',
+      name: unsearched.podName,
       member: named(member),
-      location: archiveLocation(destination, observed),
+      location: archiveLocation(unsearched.location, observed),
       createdFrom,
       options: omitUndefined({
         ifExists: backup.ifExists,
@@ -73,13 +106,11 @@ const runSearch = (s: Unbootstrapped, backup: NonNullable<Unbootstrapped['quorum
       }),
     };
   }
-  const isOutdated = observed.now - (pod.finishedAt ?? observed.now) > MAX_REPORT_AGE_MS;
-  if (pod.createdFrom !== createdFrom || pod.isNodeLost || isOutdated) return { do: 'EndSearch', pod: named(pod) };
-  const report = reportOf(pod);
-  if (pod.state === 'running') return pod.problem === undefined ? searching : blocked(report, RETRY_MS);
-  // A search that merely failed must not discard a volume that took hours to restore.
-  const kept = pod.state === 'succeeded' ? {} : omitUndefined({ source: last?.source, bump: last?.bump });
-  return { do: 'EndSearch', pod: named(pod), result: { request, ...kept, ...report } };
+  const running = pods.filter(({ state }) => state === 'running');
+  const stuck = running.find(({ problem }) => problem !== undefined);
+  if (stuck !== undefined) return blocked(reportOf(stuck), RETRY_MS);
+  const [first, second] = found;
+  return first === undefined || running.length > 0 ? searching : endSearch(s, first, second);
 };
 
 export const searchBackups: Rule<Unbootstrapped> = {

@@ -66,9 +66,12 @@ export const parseSearchReport = (text: string): SearchReport | undefined => {
   }
 };
 
-export const searchPodName = (cluster: string): string => withNameSuffix(cluster, '-backup-search');
+/** Each store has a Pod of its own, because a Pod has only one workload identity. */
+export const searchPodName = (cluster: string, isSecond: boolean): string =>
+  withNameSuffix(cluster, isSecond ? '-backup-search-2' : '-backup-search');
 
 export type SearchPodOptions = {
+  readonly name: string;
   readonly namespace: string;
   readonly request: SearchRequest;
   /** Identifies the settings that the Pod was created from. */
@@ -82,6 +85,7 @@ const WORK = { name: 'work', mountPath: '/work' };
 
 /** It reports as a seed Pod does, but belongs to no member. */
 export const searchPod = ({
+  name,
   namespace,
   request,
   createdFrom,
@@ -124,7 +128,7 @@ export const searchPod = ({
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: searchPodName(clusterName), namespace, ...metadata, ownerReferences },
+    metadata: { name, namespace, ...metadata, ownerReferences },
     spec,
   };
 };

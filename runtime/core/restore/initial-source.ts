@@ -21,9 +21,9 @@ export const initialSource = ({ quorum, observed }: Unbootstrapped): StoreLocati
   const { backup, restore } = quorum.spec;
   const found = currentSearch(quorum)?.source;
   if (found === undefined || backup === undefined) return restore && readLocation(restore.source);
-  const destination = readLocation(backup.destination);
+  const { path, second, ...archive } = found;
+  const destination = readLocation((second === true && backup.second) || backup.destination);
   if (destination.kind === 'unclear') return destination;
-  const { path, ...archive } = found;
   if (path === undefined) return { ...archiveLocation(destination, observed), archive };
   const { key, withKey } = storeOf(destination);
   return withKey(`${artifactDirectory(key, observed).slice(0, -1)}${path}`);

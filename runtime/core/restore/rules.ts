@@ -97,7 +97,7 @@ const seedMessages = (s: Unbootstrapped, { slot: { member } }: Restore, location
   failing:
     currentSearch(s.quorum)?.source === undefined
       ? 'if the source is wrong, correct spec.bootstrap.restore.source, which can be changed until the cluster has bootstrapped'
-      : 'this is the newest backup in spec.backup.destination; to start from other data, set spec.bootstrap.restore',
+      : 'this is the newest backup of spec.backup; to start from other data, set spec.bootstrap.restore',
 });
 
 /** Describes a spec change since the restore started that blocks or invalidates it. */

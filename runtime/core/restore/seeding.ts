@@ -29,6 +29,7 @@ import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } 
 import { seedAffinity } from '../pods/scheduling.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreIdentity, StoreLocation } from '../store/location.ts';
+import { requestVariable } from '../store/request-env.ts';
 import { fixedStoreAccess, storeAccess, storeOf } from '../store/stores.ts';
 
 /**
@@ -239,7 +240,7 @@ const fromSnapshot = (
     steps: [
       {
         ...(location.archive === undefined ? fetch : withFoldMemory(fetch, of.spec)),
-        env: [{ name: RESTORE_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
+        env: [requestVariable(RESTORE_REQUEST_ENV, request), ...store.env],
       },
       ...(opened === true ? verificationSteps(of, { agent, server }, loginOptional === true) : []),
     ],

@@ -17,6 +17,7 @@ import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { ArchiveProofRequest } from '../store/archive.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
+import { requestVariable } from '../store/request-env.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob } from './agent-job.ts';
 
@@ -202,7 +203,7 @@ export const proofJob = (options: ProofJobOptions): Job => {
         {
           ...fetch,
           ...(options.archive === undefined ? {} : { resources: foldResources(options.member, 'fetch') }),
-          env: [{ name: PROOF_REQUEST_ENV, value: JSON.stringify(request) }, ...store.env],
+          env: [requestVariable(PROOF_REQUEST_ENV, request), ...store.env],
           volumeMounts: [work, ...store.mounts],
         },
         // Keep the original revisions, because the hash in the manifest depends on them.

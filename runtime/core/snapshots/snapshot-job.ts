@@ -11,6 +11,7 @@ import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Ancestry } from '../store/archive.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
+import { requestVariable } from '../store/request-env.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob } from './agent-job.ts';
 import { mountMemberSecrets } from './member-access.ts';
@@ -89,7 +90,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
   };
   const { rootSecret, ...certificates } = options.access;
   const env: EnvVar[] = [
-    { name: SNAPSHOT_REQUEST_ENV, value: JSON.stringify(request) },
+    requestVariable(SNAPSHOT_REQUEST_ENV, request),
     ...store.env,
     ...(rootSecret === undefined
       ? []

@@ -30,11 +30,11 @@ const conditionOf = ({ quorum }: Harness, type: string): string => {
 };
 
 /** Leaves nothing of a cluster but its archive. */
-const loseCluster = async (harness: Harness): Promise<void> => {
+const loseCluster = async (harness: Harness, archiveURI = URI): Promise<void> => {
   harness.apply({ replicas: 1, storage: { size: '1Gi', retainFor: '0h' } });
   await harness.settled();
   await harness.put('key', 'archived');
-  harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), URI);
+  harness.etcd.copyDisk(harness.kubelet.diskOf(harness.podOf(0).metadata.name), archiveURI);
   harness.remove(resources.etcdclusters, CLUSTER);
   await harness.until(
     ({ etcdCluster, pods, volumes }) => etcdCluster === undefined && pods.length + volumes.length === 0,
@@ -87,6 +87,19 @@ export const disasterScenarios: readonly Scenario[] = [
     verify: async (harness) => {
       await assertRestored(harness);
       assert.equal(harness.member(0).spec.derivedQuota, true);
+    },
+  },
+  {
+    name: 'restores from the second store if the first is behind',
+    setup: (harness) => loseCluster(harness, URI.replace('backups', 'copies')),
+    run: async (harness) => {
+      harness.kubelet.setSearchResult(found('1'), found());
+      harness.apply({ replicas: 1, backup: { ...backup, second: { destination: { pvc: { claimName: 'copies' } } } } });
+      await harness.settled();
+    },
+    verify: async (harness) => {
+      await assertRestored(harness);
+      assert.equal(harness.get(resources.pods, `${CLUSTER}-backup-search-2`), undefined);
     },
   },
   {

@@ -1,0 +1,58 @@
+/** Combines the searches of a cluster's two backup destinations into one decision. */
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { maxRevision } from '../restore/in-place.ts';
+import { MAX_PARENTS, type SearchReport } from './search.ts';
+
+const hasBackups = ({ reason, parents }: SearchReport): boolean => reason === 'BackupExists' || parents !== undefined;
+
+/** A bucket that no longer exists cannot be ahead. Without backups in the other one, its name is probably mistyped. */
+const isLost = (report: SearchReport, other: SearchReport): boolean =>
+  report.reason === 'StoreMissing' && (hasBackups(other) || other.reason === 'ArchiveOpen');
+
+const dataRevision = ({ source }: SearchReport): bigint => BigInt(source?.revision ?? 0);
+
+/** The data of a cluster comes before the empty database that only raises the revision. */
+const rank = (report: SearchReport): bigint => (report.source === undefined ? -1n : dataRevision(report));
+
+const mergeParents = (reports: readonly SearchReport[]): SearchReport['parents'] => {
+  const byID = Map.groupBy(
+    reports.flatMap(({ parents = [] }) => parents),
+    ({ clusterID }) => clusterID,
+  );
+  const parents = [...byID].map(([clusterID, same]) => ({
+    clusterID,
+    revision: String(maxRevision(same.map(({ revision }) => BigInt(revision)))),
+  }));
+  return parents.length === 0 ? undefined : parents.slice(0, MAX_PARENTS);
+};
+
+/** The cluster starts above the revisions that either store has seen. */
+const mergeBumps = (reports: readonly SearchReport[], chosen: SearchReport): string | undefined => {
+  const firstRevisions = reports.flatMap((one) => (one.bump === undefined ? [] : BigInt(one.bump) + dataRevision(one)));
+  return firstRevisions.length === 0 ? undefined : String(maxRevision(firstRevisions) - dataRevision(chosen));
+};
+
+const withAdvice = (report: SearchReport, advice: string): SearchReport =>
+  report.reason === 'ArchiveOpen' ? report : { ...report, message: `${report.message.replace(/\.$/, '')}. ${advice}` };
+
+const ONLY_FIRST = 'To use only the first store, remove spec.backup.second until the cluster runs';
+const ONLY_SECOND =
+  'To use only the second store, make it spec.backup.destination and remove spec.backup.second until the cluster runs';
+
+/** Either store may be ahead, because each keeps working while the other is down. So both have to be read. */
+export const combineReports = (first: SearchReport, secondReport: SearchReport): SearchReport => {
+  const { source } = secondReport;
+  const second = source === undefined ? secondReport : { ...secondReport, source: { ...source, second: true } };
+  if (isLost(first, second)) return { ...second, message: `spec.backup.destination does not exist; ${second.message}` };
+  if (isLost(second, first)) return first;
+  if (first.reason !== undefined) return withAdvice(first, ONLY_SECOND);
+  if (second.reason !== undefined) return withAdvice(second, ONLY_FIRST);
+  const [one, other] = [first.source?.clusterID, second.source?.clusterID];
+  if (one !== undefined && other !== undefined && one !== other) {
+    const found = `the first store has cluster "${one}" up to revision ${dataRevision(first)}, and the second has cluster "${other}" up to revision ${dataRevision(second)}`;
+    return { reason: 'BackupExists', message: `${found}. ${ONLY_FIRST}. ${ONLY_SECOND}` };
+  }
+  const chosen = rank(second) > rank(first) ? second : first;
+  const both = [first, second];
+  return { ...chosen, ...omitUndefined({ bump: mergeBumps(both, chosen), parents: mergeParents(both) }) };
+};
