@@ -21,10 +21,13 @@ describe('the snapshot location schema', () => {
   it('is in every kind that writes or reads snapshots', () => {
     assert.deepEqual(locations.map(({ kind, path }) => `${kind} ${path}`).sort(), [
       'EtcdCluster spec.backup.destination',
+      'EtcdCluster spec.backup.second.destination',
       'EtcdCluster spec.bootstrap.restore.source',
       'EtcdCluster spec.recovery.source',
       'EtcdPolicy spec.defaults.backup.destination',
+      'EtcdPolicy spec.defaults.backup.second.destination',
       'EtcdQuorum spec.backup.destination',
+      'EtcdQuorum spec.backup.second',
       'EtcdQuorum spec.recovery.source',
       'EtcdQuorum spec.restore.source',
       'EtcdRestore spec.source',

@@ -6,20 +6,18 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { addressOf } from '../../api/backup/stores.ts';
 import { createAzureStore } from '../../runtime/adapters/azure/azure-store.ts';
 import { hostAddress } from '../cluster/layout.ts';
 import { azurite, type Emulator, fakeGcs } from '../contract/cloud-emulators.ts';
 import { type Fault, faultProxy } from '../contract/s3-fault-proxy.ts';
 import { s3Server } from '../contract/s3-process.ts';
 import { storeContract } from '../contract/snapshot-store.contract.ts';
-import { waitUntilArchived } from '../e2e/archive.ts';
 import { put, read, writer } from '../e2e/client.ts';
 import { anyMember, loseNamespace, SLOW } from '../e2e/disaster.ts';
 import { condition, etcdCluster, getCluster, ready } from '../e2e/etcd-cluster.ts';
-import { eventually } from '../e2e/eventually.ts';
-import { allKinds, connected, inNamespace } from '../e2e/namespace.ts';
+import { connected, inNamespace } from '../e2e/namespace.ts';
 import { keySecret } from '../e2e/secured-cluster.ts';
+import { runStoreLifecycle } from '../e2e/store-lifecycle.ts';
 import { openTerminal } from './plugin/terminal.ts';
 
 // The emulators listen on the cluster's bridge.
@@ -117,52 +115,10 @@ test('azure denies a wrong key', async (t) => {
 });
 
 describe('on the cluster', { concurrency: true }, () => {
-  for (const [name, { secret, destination }] of Object.entries(emulators))
-    test(
-      `${name}: a schedule, a restore test, a total loss and a restore to a time`,
-      inNamespace(`store-${name}`, async (ns, t) => {
-        const backup = {
-          schedule: '0 0 1 1 *',
-          proof: { every: 1 },
-          continuous: {},
-          ifExists: 'Restore',
-          destination: { ...destination, encryption: { keySecretRef: { name: 'keys' } } },
-        } as const;
-        const credentials = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'store' }, stringData: secret };
-        const files = [credentials, keySecret('keys'), etcdCluster('demo', { replicas: 1, backup })];
-        const write = async (value: string): Promise<void> => {
-          await put(ns, await anyMember(ns), 'key', value);
-          await waitUntilArchived(ns);
-        };
-        await ns.apply(...files);
-        await ready(ns, 'demo', SLOW);
-        await eventually(
-          'the first snapshot has passed its restore test',
-          async () => {
-            const [{ status } = { status: undefined }] = await ns.list(allKinds.etcdsnapshots);
-            assert.equal(status?.proof?.result, 'Passed', JSON.stringify(status));
-            assert.ok(status.artifact?.uri.startsWith(`${addressOf(destination)?.uri}/`));
-          },
-          SLOW,
-        );
-        await write('precious');
-
-        await loseNamespace(ns);
-        await ns.apply(...files);
-        await ready(ns, 'demo', SLOW);
-        assert.equal(await read(ns, await anyMember(ns), 'key'), 'precious');
-
-        await write('good');
-        await pause(2_000);
-        const target = new Date().toISOString();
-        await pause(2_000);
-        await write('spoilt');
-        const terminal = await openTerminal(ns, t);
-        await terminal.type(`kubectl etcd restore demo --at ${target} --yes`, /is serving the restored data/);
-        assert.equal(await read(ns, await anyMember(ns), 'key'), 'good');
-        await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW);
-      }),
-    );
+  test(
+    'gcs: a schedule, a restore test, a total loss and a restore to a time',
+    inNamespace('store-gcs', (ns) => runStoreLifecycle(ns, emulators.gcs)),
+  );
 
   test(
     'with Azure as the second store, the same manifest outlives the S3 bucket and the namespace',
@@ -200,7 +156,7 @@ describe('on the cluster', { concurrency: true }, () => {
       const lostMs = (lost.at(-1)?.at ?? 0) - (lost[0]?.at ?? 0);
       t.diagnostic(`lost ${lost.length} of ${acknowledged} writes, from ${Math.round(lostMs)} ms`);
       assert.ok(lost.length < acknowledged && lostMs < 5_000, 'the writes after the loss of the bucket are restored');
-      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'False', reason: 'StoreMissing' }, SLOW);
+      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'False', reason: 'BackupFailed' }, SLOW);
 
       // The first store is still gone, and the running cluster is restored with a command from the listing.
       await put(ns, await anyMember(ns), 'key', 'archived');

@@ -1,4 +1,5 @@
 /** Reconciles EtcdClusters to ensure that a cluster's data is not deleted before a last snapshot is stored. */
+import { secondScheduleName } from '../../../api/backup/second.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -74,7 +75,7 @@ const observeEtcdCluster = async (
   const cluster = observedCluster(ctx, namespace, name);
   const schedule = caches.schedules
     .byIndex(key)
-    .filter(({ metadata }) => metadata.name === name)
+    .filter(({ metadata }) => metadata.name !== secondScheduleName(name))
     .find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid));
   const snapshot = caches.snapshots.get(namespace, lastSnapshotName(name, uid));
   const held = finalizers.includes(LAST_SNAPSHOT_FINALIZER);

@@ -19,7 +19,7 @@ import type { StoreLocation } from '../store/location.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { locationName, readLocation } from '../store/stores.ts';
 import { parseSearchReport, type SearchReport, searchPodName } from './search.ts';
-import { combineReports } from './two-stores.ts';
+import { combineReports, withAdvice } from './two-stores.ts';
 
 /** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
 const COMMITTING_STEPS: readonly Step['do'][] = ['RecordAttempt', 'BeginRestore', 'AdvanceRestore'];
@@ -106,10 +106,14 @@ const runSearch = (s: Unbootstrapped, backup: Backup): Step => {
       }),
     };
   }
-  const running = pods.filter(({ state }) => state === 'running');
-  const stuck = running.find(({ problem }) => problem !== undefined);
-  if (stuck !== undefined) return blocked(reportOf(stuck), RETRY_MS);
   const [first, second] = found;
+  // A Pod whose volume does not exist never starts, but the other store may make up for it.
+  const running = pods.filter(
+    (pod) => pod.state === 'running' && (second === undefined || reportOf(pod).reason !== 'StoreMissing'),
+  );
+  const stuck = running.find(({ problem }) => problem !== undefined);
+  if (stuck !== undefined)
+    return blocked(second === undefined ? reportOf(stuck) : withAdvice(reportOf(stuck), stuck === second), RETRY_MS);
   return first === undefined || running.length > 0 ? searching : endSearch(s, first, second);
 };
 

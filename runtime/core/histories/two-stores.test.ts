@@ -68,5 +68,7 @@ test('a bucket that does not exist is skipped only if the other store has backup
 
 test('stores that end in different clusters need a decision, and an original that runs is waited for', () => {
   assert.partialDeepStrictEqual(combineReports(data(9), data(5, 'b2')), { reason: 'BackupExists' });
+  const replacesLater = { message: 'replaces', bump: '1000', parents: [{ clusterID: 'b2', revision: '9' }] };
+  assert.partialDeepStrictEqual(combineReports(replacesLater, data(5)), { reason: 'BackupExists' });
   assert.deepEqual(combineReports(data(9), failed('ArchiveOpen')), failed('ArchiveOpen'));
 });

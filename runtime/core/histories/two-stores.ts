@@ -32,12 +32,18 @@ const mergeBumps = (reports: readonly SearchReport[], chosen: SearchReport): str
   return firstRevisions.length === 0 ? undefined : String(maxRevision(firstRevisions) - dataRevision(chosen));
 };
 
-const withAdvice = (report: SearchReport, advice: string): SearchReport =>
-  report.reason === 'ArchiveOpen' ? report : { ...report, message: `${report.message.replace(/\.$/, '')}. ${advice}` };
+const describeEnds = ({ parents = [] }: SearchReport): string =>
+  parents.map(({ clusterID, revision }) => `cluster "${clusterID}" at revision ${revision}`).join(' and ');
 
 const ONLY_FIRST = 'To use only the first store, remove spec.backup.second until the cluster runs';
 const ONLY_SECOND =
-  'To use only the second store, make it spec.backup.destination and remove spec.backup.second until the cluster runs';
+  'To use only the second store, make it spec.backup.destination, with the encryption that it had, and remove spec.backup.second until the cluster runs';
+
+/** Adds how to start without the store that this report is about. */
+export const withAdvice = (report: SearchReport, isSecond: boolean): SearchReport =>
+  report.reason === 'ArchiveOpen'
+    ? report
+    : { ...report, message: `${report.message.replace(/\.$/, '')}. ${isSecond ? ONLY_FIRST : ONLY_SECOND}` };
 
 /** Either store may be ahead, because each keeps working while the other is down. So both have to be read. */
 export const combineReports = (first: SearchReport, secondReport: SearchReport): SearchReport => {
@@ -45,14 +51,14 @@ export const combineReports = (first: SearchReport, secondReport: SearchReport):
   const second = source === undefined ? secondReport : { ...secondReport, source: { ...source, second: true } };
   if (isLost(first, second)) return { ...second, message: `spec.backup.destination does not exist; ${second.message}` };
   if (isLost(second, first)) return first;
-  if (first.reason !== undefined) return withAdvice(first, ONLY_SECOND);
-  if (second.reason !== undefined) return withAdvice(second, ONLY_FIRST);
-  const [one, other] = [first.source?.clusterID, second.source?.clusterID];
-  if (one !== undefined && other !== undefined && one !== other) {
-    const found = `the first store has cluster "${one}" up to revision ${dataRevision(first)}, and the second has cluster "${other}" up to revision ${dataRevision(second)}`;
+  if (first.reason !== undefined) return withAdvice(first, false);
+  if (second.reason !== undefined) return withAdvice(second, true);
+  const [chosen, other] = rank(second) > rank(first) ? [second, first] : [first, second];
+  const restored = chosen.source?.clusterID;
+  if (restored !== undefined && other.parents?.some(({ clusterID }) => clusterID !== restored)) {
+    const found = `the first store ends with ${describeEnds(first)}, but the second with ${describeEnds(second)}`;
     return { reason: 'BackupExists', message: `${found}. ${ONLY_FIRST}. ${ONLY_SECOND}` };
   }
-  const chosen = rank(second) > rank(first) ? second : first;
   const both = [first, second];
   return { ...chosen, ...omitUndefined({ bump: mergeBumps(both, chosen), parents: mergeParents(both) }) };
 };
