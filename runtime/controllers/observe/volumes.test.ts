@@ -24,3 +24,18 @@ test('the Events of a volume that stays pending are read every two minutes, and 
   event.message = 'quota exceeded';
   assert.equal(await read({ ...pending }), 'quota exceeded');
 });
+
+test('a provisioner that does not respond is reported after two minutes, but only once it was asked', async () => {
+  const clock = fakeClock();
+  const kube = { list: async () => ({ items: [] }) } as unknown as Kube;
+  const unasked = { metadata: { name: 'data', uid: 'u', resourceVersion: '1' } };
+  const annotations = { 'volume.kubernetes.io/storage-provisioner': 'ebs.csi.aws.com' };
+  const asked = { metadata: { ...unasked.metadata, annotations } };
+  const read = () =>
+    Promise.all(
+      [unasked, asked].map((one) => fetchProvisioningWarning({ kube, clock }, one, new AbortController().signal)),
+    );
+  assert.deepEqual(await read(), [undefined, undefined]);
+  await clock.advance(120_000);
+  assert.match((await read()).join(), /^,provisioner ebs.csi.aws.com has neither/);
+});

@@ -19,6 +19,16 @@ const warnings = new WeakMap<
   { readonly message: string | undefined; readonly since: number; readonly until: number }
 >();
 
+const PROVISIONER_TIMEOUT_MS = 120_000;
+
+/** A provisioner that is not installed causes no warning. Kubernetes names it on the volume once it is its turn. */
+const describeSilence = ({ metadata }: Stored<PersistentVolumeClaim>, silentMs: number): string | undefined => {
+  const provisioner = metadata.annotations?.['volume.kubernetes.io/storage-provisioner'];
+  return provisioner === undefined || silentMs < PROVISIONER_TIMEOUT_MS
+    ? undefined
+    : `provisioner ${provisioner} has neither created it nor reported an error: check that it is installed and running`;
+};
+
 /**
  * Fetches the provisioner's latest warning, less often the longer it stays the same. For each request, the API server
  * reads all Events of the namespace from its etcd.
@@ -32,11 +42,11 @@ export const fetchProvisioningWarning = async (
   const age = clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
   if (status?.phase === 'Bound' || age < PROVISIONING_GRACE_MS) return undefined;
   const [last, now] = [warnings.get(volume), clock.elapsed()];
-  if (last !== undefined && now < last.until) return last.message;
+  if (last !== undefined && now < last.until) return last.message ?? describeSilence(volume, now - last.since);
   const message = await fetchLatestWarning(kube, metadata, signal);
   const since = last !== undefined && last.message === message ? last.since : now;
   warnings.set(volume, { message, since, until: now + Math.min(MAX_WARNING_AGE_MS, (now - since) / 2) });
-  return message;
+  return message ?? describeSilence(volume, now - since);
 };
 
 /** Whether the volume's node must be looked up, because the Pod is not scheduled or its node will not come back. */
