@@ -254,6 +254,17 @@ export const certificateName = (cluster: string, purpose: CertificatePurpose): s
 export const certificateSecretName = (cluster: string, purpose: CertificatePurpose): string =>
   `${certificateName(cluster, purpose)}-tls`;
 
+export const MANAGED_CAS = ['client', 'peer'] as const;
+
+/** Name of a CA's Certificate and Issuer, with `spec.tls.managed`. */
+export const managedCAName = (cluster: string, role: (typeof MANAGED_CAS)[number]): string =>
+  `${cluster}-managed-${role}-ca`;
+
+export const managedCASecretName: typeof managedCAName = (cluster, role) => `${managedCAName(cluster, role)}-tls`;
+
+/** Name of the Secret with the root password, if the spec names none. */
+export const generatedRootSecretName = (cluster: string): string => `${cluster}-generated-root`;
+
 /** The credentials that the controller copies into its own Secrets. See {@link inUseSecretName}. */
 export type InUsePurpose = CertificatePurpose | 'root';
 

@@ -27,6 +27,7 @@ const requiredValues = ({ required = [], properties = {} }: Schema): Values =>
 const issuer = { name: 'ca' };
 const PREREQUISITES: Readonly<Record<string, Values>> = {
   'spec.auth': { enabled: false },
+  'spec.backup': { continuous: {} },
   'spec.tls.client': { serverSecretRef: { name: 'server' } },
   'spec.tls.client.certManager': { serverIssuerRef: issuer, operatorClientIssuerRef: issuer },
   'spec.tls.peer.certManager': { issuerRef: issuer },
@@ -40,12 +41,18 @@ const SAMPLES: Readonly<Record<string, unknown>> = {
 
 const NOT_IN_FIRST_RENDERING = [
   // Added once the Service exists, as client-service.test.ts checks.
+  'clientService.ipFamilyPolicy',
   'clientService.trafficDistribution',
   // The Service is created once the members are protected, as external-service.test.ts checks.
-  ...['nodePort', 'annotations', 'loadBalancerClass', 'loadBalancerSourceRanges', 'externalTrafficPolicy'].map(
-    (field) => `externalService.${field}`,
-  ),
-  // Only used by the validation that otherwise requires a Secret for auth.enabled.
+  ...[
+    'nodePort',
+    'annotations',
+    'loadBalancerClass',
+    'loadBalancerSourceRanges',
+    'ipFamilyPolicy',
+    'externalTrafficPolicy',
+  ].map((field) => `externalService.${field}`),
+  // It keeps auth.enabled from generating a password.
   'auth.rootWithoutPassword',
 ];
 

@@ -60,7 +60,9 @@ const defaultsSchema = (clusterSpec: Schema): Schema => {
     const { default: _, ...rest } = asDefault(field);
     return rest;
   });
-  const { storage, auth } = fields;
+  const { storage, auth, backup } = fields;
+  // Each cluster may bring its own destination.
+  if (backup !== undefined) delete backup.required;
   // The owner of a cluster has to accept plaintext, and the API server must see every change of the token type.
   if (auth?.properties !== undefined) auth.properties = without(auth.properties, ['allowPlaintext', 'jwt']);
   // The API server defaults the medium of every EtcdCluster, so a policy default would have no effect. Its

@@ -33,6 +33,11 @@ spec:
               required: [certificates]
               description: Desired certificates.
               properties:
+                managedCAs:
+                  type: boolean
+                  description: >-
+                    Also creates the self-signed CAs and Issuers <name>-managed-client-ca and <name>-managed-peer-ca, if
+                    a certificate refers to them.
                 certificates:
                   type: array
                   maxItems: 8

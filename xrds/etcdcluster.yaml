@@ -62,7 +62,8 @@ spec:
                 connect; revert the change, or restore a snapshot into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
-                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.client) || has(self.spec.tls.client)
+                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.client) || has(self.spec.tls.client) ||
+                self.spec.tls.?managed.orValue(false)
               fieldPath: .spec.tls.client
               message: >-
                 spec.tls.client cannot be removed after bootstrap, because clients that require TLS could no longer
@@ -70,12 +71,24 @@ spec:
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer) ||
+                self.spec.tls.?managed.orValue(false) ||
                 has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
                 (!has(self.status.voters) || self.status.voters == 0)
               fieldPath: .spec.tls.peer
               message: >-
                 spec.tls.peer cannot be removed after bootstrap, because members would replicate in plaintext and accept
                 any process as a peer; revert the change, or restore a snapshot into a new EtcdCluster
+            - rule: >-
+                !has(self.status) || !has(self.status.clusterID) || !oldSelf.spec.?tls.?managed.orValue(false) ||
+                (self.spec.?tls.?managed.orValue(false) ||
+                self.spec.?tls.?client.hasValue() && self.spec.?tls.?peer.hasValue()) &&
+                (has(oldSelf.spec.tls.client) || !has(self.spec.tls.client) ||
+                has(self.spec.tls.client.operatorClientSecretRef) ||
+                self.spec.tls.client.?certManager.?operatorClientIssuerRef.hasValue())
+              fieldPath: .spec.tls
+              message: >-
+                spec.tls.managed can only be replaced after bootstrap, because clients and members require mutual TLS;
+                revert the change, or set spec.tls.peer and spec.tls.client with a client certificate for the operator
             # Older versions ignore the setting and would still accept TLS 1.2.
             - rule: >-
                 !self.spec.version.matches(r'^3\.5\.[0-7]$') || (self.spec.?options.?tlsMinVersion.orValue('') != 'TLS1.3' &&
@@ -183,13 +196,21 @@ spec:
                     at least one replica, or delete the EtcdCluster
                 - rule: >-
                     !has(self.auth) || !self.auth.enabled || (has(self.tls) && has(self.tls.client)) ||
-                    (self.auth.?allowPlaintext.orValue(false) && has(self.auth.rootCredentialsSecretRef))
+                    self.?tls.?managed.orValue(false) ||
+                    (self.auth.?allowPlaintext.orValue(false) && !self.auth.?rootWithoutPassword.orValue(false))
                   fieldPath: .auth.enabled
                   message: >-
                     spec.auth.enabled requires spec.tls.client, because passwords would otherwise be sent in plaintext;
-                    add tls.client, or disable auth. With a root password, auth.allowPlaintext accepts the risk
+                    add tls.client or tls.managed, or disable auth. With a root password, auth.allowPlaintext accepts the risk
                 - rule: >-
-                    !has(self.externalService) ||
+                    !has(self.takeover) || !self.?auth.?enabled.orValue(false) ||
+                    has(self.auth.rootCredentialsSecretRef) || self.auth.?rootWithoutPassword.orValue(false)
+                  fieldPath: .auth.rootCredentialsSecretRef
+                  message: >-
+                    spec.auth.enabled requires spec.auth.rootCredentialsSecretRef during a takeover, because the old
+                    members would reject a generated password; specify the Secret with their root password
+                - rule: >-
+                    !has(self.externalService) || (self.?tls.?managed.orValue(false) && !has(self.tls.client)) ||
                     (self.?auth.?enabled.orValue(false) && self.?tls.?client.hasValue()) ||
                     self.?tls.?client.?operatorClientSecretRef.hasValue() ||
                     self.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()
@@ -236,10 +257,17 @@ spec:
                   message: >-
                     spec.options.cipherSuites has no suite for the key of the peer certificate, which is ECDSA by
                     default; add one, or change spec.tls.peer.certManager.privateKey.algorithm
+                - rule: >-
+                    !self.?tls.?managed.orValue(false) || has(self.tls.client) && has(self.tls.peer) ||
+                    (self.?options.?cipherSuites.hasValue() ?
+                    self.options.cipherSuites.exists(suite, suite.contains('_ECDSA_')) :
+                    !self.?extraArgs[?'cipher-suites'].hasValue() || self.extraArgs['cipher-suites'].contains('_ECDSA_'))
+                  fieldPath: .options.cipherSuites
+                  message: spec.options.cipherSuites has no suite for the ECDSA keys of spec.tls.managed; add one
                 # With TLS, Go's HTTP server owns the connections instead of gRPC. extraArgs is exempt, so that manifests
                 # for cozystack/etcd-operator behave as they did there.
                 - rule: >-
-                    !self.?tls.?client.hasValue() ||
+                    !(self.?tls.?client.hasValue() || self.?tls.?managed.orValue(false)) ||
                     !(self.?options.?grpcKeepaliveInterval.hasValue() || self.?options.?grpcKeepaliveTimeout.hasValue())
                   fieldPath: .options
                   message: >-
@@ -266,9 +294,9 @@ spec:
                   description: >-
                     Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The
                     operator creates an EtcdSnapshotSchedule of the same name from these fields.
-                  required: [schedule, destination]
+                  required: [destination]
                   x-kubernetes-validations:
-                    - rule: '!has(self.second) || dyn(self.second.destination) != dyn(self.destination)'
+                    - rule: '!has(self.second) || !has(self.destination) || dyn(self.second.destination) != dyn(self.destination)'
                       fieldPath: .second.destination
                       message: spec.backup.second.destination equals spec.backup.destination; name another store
                   properties:
@@ -278,7 +306,8 @@ spec:
                       maxLength: 100
                       description: >-
                         Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or
-                        "*/30 * * * *" (every half hour).
+                        "*/30 * * * *" (every half hour). Defaults to once a day, at a time that is derived from the
+                        cluster's namespace and name.
                     timeZone:
                       type: string
                       minLength: 1
@@ -2349,6 +2378,10 @@ spec:
                   type: object
                   description: Configuration of the client Service.
                   properties:
+                    ipFamilyPolicy:
+                      type: string
+                      enum: [SingleStack, PreferDualStack, RequireDualStack]
+                      description: Whether the Service has addresses of both IP families. Defaults to SingleStack.
                     trafficDistribution:
                       type: string
                       enum: [PreferClose, PreferSameZone, PreferSameNode]
@@ -2447,6 +2480,10 @@ spec:
                             message: >-
                               spec.externalService.loadBalancerSourceRanges has an invalid range; use a value such as
                               192.0.2.0/24
+                    ipFamilyPolicy:
+                      type: string
+                      enum: [SingleStack, PreferDualStack, RequireDualStack]
+                      description: Whether the Service has addresses of both IP families. Defaults to SingleStack.
                     externalTrafficPolicy:
                       type: string
                       enum: [Cluster, Local]
@@ -2459,6 +2496,11 @@ spec:
                     TLS for client and peer connections, configured separately. You can enable TLS and change its
                     Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
                   properties:
+                    managed:
+                      type: boolean
+                      description: >-
+                        Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for
+                        this cluster. client and peer each take precedence if they are set.
                     client:
                       type: object
                       description: >-
@@ -2807,11 +2849,6 @@ spec:
                     etcd authentication, which you can enable or disable at any time. The root password comes from a
                     Secret and changes when you update that Secret.
                   x-kubernetes-validations:
-                    - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
-                      fieldPath: .rootCredentialsSecretRef
-                      message: >-
-                        spec.auth.enabled requires spec.auth.rootCredentialsSecretRef; specify the Secret with the root
-                        password
                     - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
                       fieldPath: .rootWithoutPassword
                       message: >-
@@ -2822,7 +2859,7 @@ spec:
                       type: boolean
                       default: false
                       description: >-
-                        Whether clients must authenticate. Requires spec.tls.client or allowPlaintext.
+                        Whether clients must authenticate. Requires client TLS or allowPlaintext.
                     allowPlaintext:
                       type: boolean
                       description: >-
@@ -2918,7 +2955,7 @@ spec:
                         Set to restore a snapshot or archive whose root password is lost. If the data accepts no
                         password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at
                         bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory
-                        storage.
+                        storage. Defaults to true if the password is generated.
                     rootWithoutPassword:
                       type: boolean
                       description: >-
@@ -2928,7 +2965,9 @@ spec:
                     rootCredentialsSecretRef:
                       type: object
                       required: [name]
-                      description: Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key.
+                      description: >-
+                        Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key.
+                        If unset, the operator generates the Secret <cluster>-generated-root.
                       properties:
                         name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                 defragmentation:

@@ -221,6 +221,10 @@ export interface EtcdCertificateSetCrossplane {
  */
 export interface EtcdCertificateSetSpec {
   /**
+   * Also creates the self-signed CAs and Issuers <name>-managed-client-ca and <name>-managed-peer-ca, if a certificate refers to them.
+   */
+  managedCAs?: boolean;
+  /**
    * Certificates to create.
    *
    * Items: A Certificate.

@@ -88,6 +88,10 @@ export type EtcdClusterOptionsBackendFreelistType = 'map' | 'array';
  */
 export type EtcdClusterOptionsMetrics = 'basic' | 'extensive';
 /**
+ * Whether the Service has addresses of both IP families. Defaults to SingleStack.
+ */
+export type EtcdClusterClientServiceIpFamilyPolicy = 'SingleStack' | 'PreferDualStack' | 'RequireDualStack';
+/**
  * Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference.
  */
 export type EtcdClusterClientServiceTrafficDistribution = 'PreferClose' | 'PreferSameZone' | 'PreferSameNode';
@@ -95,6 +99,10 @@ export type EtcdClusterClientServiceTrafficDistribution = 'PreferClose' | 'Prefe
  * Type of the Service.
  */
 export type EtcdClusterExternalServiceType = 'LoadBalancer' | 'NodePort';
+/**
+ * Whether the Service has addresses of both IP families. Defaults to SingleStack.
+ */
+export type EtcdClusterExternalServiceIpFamilyPolicy = 'SingleStack' | 'PreferDualStack' | 'RequireDualStack';
 /**
  * Local preserves client addresses, but only nodes that run a member accept connections. Defaults to Cluster.
  */
@@ -709,9 +717,9 @@ export interface EtcdClusterBackupSecond {
  */
 export interface EtcdClusterBackup {
   /**
-   * Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "* /30 * * * *" (every half hour).
+   * Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "* /30 * * * *" (every half hour). Defaults to once a day, at a time that is derived from the cluster's namespace and name.
    */
-  schedule: string;
+  schedule?: string;
   /**
    * Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
    */
@@ -1514,6 +1522,10 @@ export interface EtcdClusterOptions {
  */
 export interface EtcdClusterClientService {
   /**
+   * Whether the Service has addresses of both IP families. Defaults to SingleStack.
+   */
+  ipFamilyPolicy?: EtcdClusterClientServiceIpFamilyPolicy;
+  /**
    * Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference.
    */
   trafficDistribution?: EtcdClusterClientServiceTrafficDistribution;
@@ -1555,6 +1567,10 @@ export interface EtcdClusterExternalService {
    * Items: IP range in CIDR notation, such as 192.0.2.0/24.
    */
   loadBalancerSourceRanges?: string[];
+  /**
+   * Whether the Service has addresses of both IP families. Defaults to SingleStack.
+   */
+  ipFamilyPolicy?: EtcdClusterExternalServiceIpFamilyPolicy;
   /**
    * Local preserves client addresses, but only nodes that run a member accept connections. Defaults to Cluster.
    */
@@ -1791,6 +1807,10 @@ export interface EtcdClusterTlsPeer {
  */
 export interface EtcdClusterTls {
   /**
+   * Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for this cluster. client and peer each take precedence if they are set.
+   */
+  managed?: boolean;
+  /**
    * TLS between clients and members, with certificates from your own Secret or from cert-manager. If unset, clients connect in plaintext.
    */
   client?: EtcdClusterTlsClient;
@@ -1876,7 +1896,7 @@ export interface EtcdClusterAuthAllowUser {
   access?: EtcdClusterAuthAllowUserAccess;
 }
 /**
- * Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key.
+ * Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key. If unset, the operator generates the Secret <cluster>-generated-root.
  */
 export interface EtcdClusterAuthRootCredentialsSecretRef {
   /**
@@ -1889,7 +1909,7 @@ export interface EtcdClusterAuthRootCredentialsSecretRef {
  */
 export interface EtcdClusterAuth {
   /**
-   * Whether clients must authenticate. Requires spec.tls.client or allowPlaintext.
+   * Whether clients must authenticate. Requires client TLS or allowPlaintext.
    */
   enabled?: boolean;
   /**
@@ -1905,7 +1925,7 @@ export interface EtcdClusterAuth {
    */
   allowUsers?: EtcdClusterAuthAllowUser[];
   /**
-   * Set to restore a snapshot or archive whose root password is lost. If the data accepts no password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory storage.
+   * Set to restore a snapshot or archive whose root password is lost. If the data accepts no password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory storage. Defaults to true if the password is generated.
    */
   resetRootPasswordOnRestore?: boolean;
   /**
@@ -1913,7 +1933,7 @@ export interface EtcdClusterAuth {
    */
   rootWithoutPassword?: boolean;
   /**
-   * Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key.
+   * Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key. If unset, the operator generates the Secret <cluster>-generated-root.
    */
   rootCredentialsSecretRef?: EtcdClusterAuthRootCredentialsSecretRef;
 }

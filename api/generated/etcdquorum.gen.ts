@@ -1260,6 +1260,10 @@ export interface EtcdQuorumTlsPeer {
  */
 export interface EtcdQuorumTls {
   /**
+   * Whether cert-manager issues CAs for this cluster.
+   */
+  managedCAs?: boolean;
+  /**
    * TLS between clients and members. If unset, clients connect in plaintext.
    */
   client?: EtcdQuorumTlsClient;
@@ -1338,6 +1342,10 @@ export interface EtcdQuorumAuth {
    * The limit that policies set on the EtcdUsers of each namespace. Defaults to 1000.
    */
   maxUsersPerNamespace?: number;
+  /**
+   * Whether the controller creates the Secret with the root password.
+   */
+  generatePassword?: boolean;
   /**
    * Whether a restore from a backup replaces a root password that the operator does not have.
    */

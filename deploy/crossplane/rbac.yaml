@@ -33,5 +33,5 @@ rules:
     verbs: [get, list, watch, create, update, patch, delete]
   # This has no effect if cert-manager is not installed.
   - apiGroups: [cert-manager.io]
-    resources: [certificates]
+    resources: [certificates, issuers]
     verbs: [get, list, watch, create, update, patch, delete]

@@ -231,15 +231,17 @@ spec:
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)).filter(value, !(value in ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
+        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
         variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)))).filter(value, !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer
-        ' + value + ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
+        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
@@ -591,15 +593,17 @@ spec:
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)).filter(value, !(value in ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
+        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
         variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)))).filter(value, !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer
-        ' + value + ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
+        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
@@ -952,15 +956,17 @@ spec:
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)).filter(value, !(value in ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
+        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
         variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name)))).filter(value, !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer
-        ' + value + ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
+        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
+        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,

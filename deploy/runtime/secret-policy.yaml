@@ -38,6 +38,7 @@ spec:
         has(object.data) == has(oldObject.data) && (!has(object.data) || object.data == oldObject.data) &&
         (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences.all(owner,
         owner.apiVersion.startsWith('etcd-operator.cozystack.io/') || owner.apiVersion.startsWith('cert-manager.io/') ||
+        owner.kind == 'PersistentVolumeClaim' ||
         (has(oldObject.metadata.ownerReferences) && owner in oldObject.metadata.ownerReferences)))
     - name: forUser
       expression: >-
@@ -58,8 +59,8 @@ spec:
         object.type == 'etcd-operator.cozystack.io/in-use' &&
         has(object.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in object.metadata.labels &&
         object.metadata.name.startsWith(object.metadata.labels['etcd-operator.cozystack.io/cluster'] + '-') &&
-        object.metadata.name.endsWith('-in-use')
-      message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster, or that are of type etcd-operator.cozystack.io/user and have the label and owner reference of their EtcdUser
+        (object.metadata.name.endsWith('-in-use') || object.metadata.name.endsWith('-generated-root'))
+      message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use or <cluster>-generated-root, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster, or that are of type etcd-operator.cozystack.io/user and have the label and owner reference of their EtcdUser
     - expression: >-
         object == null || oldObject == null || variables.onlyOwners || variables.forUser ||
         (oldObject.type == 'etcd-operator.cozystack.io/in-use' &&

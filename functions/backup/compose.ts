@@ -1,11 +1,10 @@
 /** The `Backup` step composes an EtcdSnapshotSchedule for each store and copies their status to the EtcdCluster. */
+
 import { secondBackup, secondScheduleName } from '../../api/backup/second.ts';
-import type {
-  EtcdSnapshotScheduleSpec,
-  EtcdSnapshotScheduleStatus,
-} from '../../api/generated/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
@@ -57,10 +56,16 @@ const observedSchedule = (request: RunFunctionRequest, key: string): object | un
 const scheduleStatus = (request: RunFunctionRequest, key: string): EtcdSnapshotScheduleStatus =>
   asRecord(asRecord(observedSchedule(request, key)).status);
 
+/** Each cluster has its own time, so that a fleet does not take its snapshots all at once. */
+const dailySchedule = ({ namespace, name }: Cluster): string => {
+  const minutes = Number.parseInt(fingerprint([namespace, name]), 16) % (24 * 60);
+  return `${minutes % 60} ${Math.floor(minutes / 60)} * * *`;
+};
+
 const renderSchedule = (
   cluster: Cluster,
   name: string,
-  backup: Omit<EtcdSnapshotScheduleSpec, 'clusterRef'>,
+  backup: Omit<NonNullable<Cluster['spec']['backup']>, 'second'>,
   observed: object | undefined,
 ): Resource => {
   return {
@@ -72,7 +77,7 @@ const renderSchedule = (
         namespace: cluster.namespace,
         ...buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.generated]: 'true' }),
       },
-      spec: { clusterRef: { name: cluster.name }, ...backup },
+      spec: { clusterRef: { name: cluster.name }, schedule: dailySchedule(cluster), ...backup },
     },
     // Ready as soon as it exists, because a store outage must not make the cluster unready. BackupHealthy reports
     // outages.

@@ -1,8 +1,8 @@
 /** Decides which changes to an EtcdCluster's spec are applied and which are rejected. */
 
+import type { EtcdClusterTls } from '../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
-import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import { acceptExternalService } from './external-access.ts';
@@ -63,7 +63,7 @@ const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSp
     kept !== undefined
       ? { ...cluster, spec: { ...cluster.spec, tls: kept.tls } }
       : bootstrapped !== 'no' && mustPostponePeerTls(request, cluster)
-        ? { ...cluster, spec: { ...cluster.spec, tls: omitUndefined({ client: cluster.spec.tls?.client }) } }
+        ? { ...cluster, spec: { ...cluster.spec, tls: withoutPeer(cluster.spec.tls) } }
         : cluster;
   const version = hasFinishedBootstrap(observedQuorum(request), cluster)
     ? acceptVersion(request, withTls)
@@ -72,6 +72,8 @@ const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSp
     ? version
     : { ...version, refusal: { reason: 'TlsRemovalRefused', message: kept.refusal } };
 };
+
+const withoutPeer = ({ peer: _, ...tls }: EtcdClusterTls = {}): EtcdClusterTls => tls;
 
 /**
  * In these phases, members start from existing data and must reach each other at the peer URLs in etcd's member list.

@@ -3,6 +3,7 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { convertExtraArgs } from './extra-args.ts';
+import { withManagedTls } from './managed-tls.ts';
 import type { RunFunctionRequest } from './protocol.ts';
 
 /**
@@ -84,7 +85,8 @@ export const parseCluster = (request: RunFunctionRequest): Cluster => {
     );
   }
   if (isBlockedByPolicy(request)) throw new BlockedByPolicyError();
-  return parseClusterWith(request, effectiveSpec(request));
+  const cluster = parseClusterWith(request, effectiveSpec(request));
+  return { ...cluster, spec: withManagedTls(cluster.name, cluster.spec) };
 };
 
 const effectiveSpec = (request: RunFunctionRequest): unknown => asRecord(request.context?.[EFFECTIVE_SPEC_KEY]).spec;

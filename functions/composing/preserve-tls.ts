@@ -40,13 +40,16 @@ export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): Pres
     desired.client === undefined || dropsMutual ? recordedClient(request, cluster, existing.client) : undefined;
   const peer = desired.peer === undefined ? recordedPeer(request, cluster, existing.peer) : undefined;
   if (client === undefined && peer === undefined) return undefined;
-  if (dropsMutual) return { tls: { ...desired, ...omitUndefined({ client, peer }) }, refusal: MUTUAL_TLS_DROPPED };
+  // The preserved certificates may come from the cluster's own CAs.
+  const tls = {
+    ...desired,
+    ...omitUndefined({ client, peer }),
+    ...(existing.managedCAs === true && { managed: true }),
+  };
+  if (dropsMutual) return { tls, refusal: MUTUAL_TLS_DROPPED };
   const removed = [client === undefined ? [] : ['spec.tls.client'], peer === undefined ? [] : ['spec.tls.peer']].flat();
   return {
-    tls: {
-      ...desired,
-      ...omitUndefined({ client, peer }),
-    },
+    tls,
     refusal:
       `${removed.join(' and ')} cannot be removed from a running cluster: clients that require TLS could no longer connect, and ` +
       'data would be sent in plaintext. Members keep their certificates. Add the field back to the EtcdCluster or to ' +

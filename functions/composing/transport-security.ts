@@ -7,7 +7,7 @@ import type {
   EtcdQuorumTlsClient,
   EtcdQuorumTlsPeer,
 } from '../../api/generated/etcdquorum.gen.ts';
-import { certificateSecretName } from '../../api/names.ts';
+import { certificateSecretName, generatedRootSecretName } from '../../api/names.ts';
 import { withKeyDefaults } from '../../api/private-key.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Cluster } from './cluster.ts';
@@ -18,7 +18,7 @@ export const resolveTls = (cluster: Cluster): EtcdQuorumTls | undefined => {
   const client = clientTls(cluster);
   const peer = peerTls(cluster);
   if (client === undefined && peer === undefined) return undefined;
-  return omitUndefined({ client, peer });
+  return omitUndefined({ client, peer, managedCAs: cluster.spec.tls?.managed || undefined });
 };
 
 /** The controller creates these Certificates itself, because the function does not see the EtcdUsers. */
@@ -89,6 +89,17 @@ const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
   return secretRef === undefined ? undefined : { source: 'Secret', secretName: secretRef.name };
 };
 
+/** Nobody has kept the generated password that is in an old backup, so a restore replaces it by default. */
+const generatedPassword = ({ name, spec }: Cluster): Partial<EtcdQuorumAuth> => {
+  const { enabled, rootCredentialsSecretRef, rootWithoutPassword, resetRootPasswordOnRestore } = spec.auth ?? {};
+  if (enabled !== true || rootCredentialsSecretRef !== undefined || rootWithoutPassword === true) return {};
+  return {
+    rootCredentialsSecretName: generatedRootSecretName(name),
+    generatePassword: true,
+    ...(resetRootPasswordOnRestore !== false && { resetRootPasswordOnRestore: true }),
+  };
+};
+
 /** Undefined if the spec has no `auth`. */
 export const resolveAuth = (cluster: Cluster): EtcdQuorumAuth | undefined => {
   const { enabled, rootCredentialsSecretRef, allowUsers, allowPlaintext, jwt, resetRootPasswordOnRestore } =
@@ -101,5 +112,6 @@ export const resolveAuth = (cluster: Cluster): EtcdQuorumAuth | undefined => {
     ...(jwt === undefined ? {} : { jwt: true }),
     ...(resetRootPasswordOnRestore === true ? { resetRootPasswordOnRestore } : {}),
     ...(rootCredentialsSecretRef === undefined ? {} : { rootCredentialsSecretName: rootCredentialsSecretRef.name }),
+    ...generatedPassword(cluster),
   };
 };

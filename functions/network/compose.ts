@@ -109,8 +109,8 @@ const trafficDistribution = ({ spec }: Cluster): string | undefined => {
 };
 
 /**
- * API servers before 1.34 reject a Service with PreferSameNode. `trafficDistribution` is therefore only added once the
- * Service exists, so that clients get a Service either way.
+ * API servers before 1.34 reject a Service with PreferSameNode, and single-stack clusters one with RequireDualStack.
+ * These fields are therefore only added once the Service exists, so that clients get a Service either way.
  */
 const clientService = (cluster: Cluster, selector: Record<string, string>, exists: boolean): Service => ({
   apiVersion: 'v1',
@@ -124,6 +124,6 @@ const clientService = (cluster: Cluster, selector: Record<string, string>, exist
     type: 'ClusterIP',
     selector,
     ports: [{ name: 'client', port: PORTS.client, targetPort: PORTS.client, protocol: 'TCP' }],
-    ...omitUndefined({ trafficDistribution: exists ? trafficDistribution(cluster) : undefined }),
+    ...(exists && omitUndefined({ ...cluster.spec.clientService, trafficDistribution: trafficDistribution(cluster) })),
   },
 });

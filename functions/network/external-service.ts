@@ -93,7 +93,7 @@ const asResources = (resource: Service | undefined): Contribution =>
   resource === undefined ? {} : { resources: { [EXTERNAL_SERVICE_KEY]: { resource, ready: 'True' } } };
 
 const renderService = (cluster: Cluster, spec: EtcdClusterExternalService, selector: Selector): Service => {
-  const { type, nodePort, loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy } = spec;
+  const { type, nodePort, loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy, ipFamilyPolicy } = spec;
   const { labels, annotations } = buildMetadata(cluster, clusterLabels(cluster.name));
   return {
     apiVersion: 'v1',
@@ -121,7 +121,7 @@ const renderService = (cluster: Cluster, spec: EtcdClusterExternalService, selec
           ...omitUndefined({ nodePort }),
         },
       ],
-      ...omitUndefined({ loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy }),
+      ...omitUndefined({ loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy, ipFamilyPolicy }),
     },
   };
 };

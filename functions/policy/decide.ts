@@ -8,6 +8,7 @@ import { equalJson } from '../../api/util/equal-json.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { compare } from '../../api/util/quantity.ts';
 import { asRecord, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
+import { withManagedTls } from '../composing/managed-tls.ts';
 import { ATOMIC_FIELDS, type EffectiveSpec, effectiveSpec, type PolicyContribution } from './effective.ts';
 import { matchesNamespace } from './match.ts';
 import { findViolations } from './violations.ts';
@@ -195,7 +196,8 @@ const describeViolations = (policy: string | undefined, problems: readonly strin
 
 const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec): string[] =>
   required.filter(
-    (field) => field.split('.').reduce((value: unknown, key) => asRecord(value)[key], spec) === undefined,
+    (field) =>
+      field.split('.').reduce((value: unknown, key) => asRecord(value)[key], withManagedTls('', spec)) === undefined,
   );
 
 /** The result when no policy exists: nothing is rejected, and the cluster keeps its values from earlier policies. */

@@ -1,6 +1,8 @@
 /** Computes a cluster's effective spec: the user's spec with the defaults and patches of policies applied. */
+
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { compare } from '../../api/util/quantity.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { applyPolicyPatch, type ProtectedFields } from './patches.ts';
@@ -101,6 +103,18 @@ const withoutImpliedAuth = (defaults: PolicyContribution['defaults'] = {}): obje
   return enabled === false && defaults.auth?.allowUsers !== undefined ? { ...defaults, auth } : defaults;
 };
 
+/** `tls.managed` counts as setting both parts of `tls`, and backup settings mean nothing without a destination. */
+const applicableDefaults = (
+  spec: EtcdClusterSpec,
+  defaults: PolicyContribution['defaults'],
+  hasDestination: boolean,
+): object =>
+  omitUndefined({
+    ...withoutImpliedAuth(defaults),
+    ...(spec.tls?.managed === true && { tls: undefined }),
+    ...(!hasDestination && { backup: undefined }),
+  });
+
 /** Lowest order first, so that a higher-order patch can override a lower one. */
 const byOrder = (a: PolicyContribution, b: PolicyContribution): number =>
   a.order - b.order || (a.name < b.name ? -1 : 1);
@@ -112,11 +126,12 @@ export const effectiveSpec = (
   const sorted = contributions.toSorted(byOrder);
   const origins: Record<string, string> = {};
   let spec = cluster;
+  const hasDestination = [cluster, ...sorted.map(({ defaults }) => defaults)].some((one) => one?.backup?.destination);
   // Highest order first, because the first default for a field wins.
   for (const { name, defaults } of sorted.toReversed()) {
     const defaulted: string[] = [];
     spec = resolveResourceConflicts(
-      applyDefaults(spec, withoutImpliedAuth(defaults), '', defaulted) as EtcdClusterSpec,
+      applyDefaults(spec, applicableDefaults(spec, defaults, hasDestination), '', defaulted) as EtcdClusterSpec,
       defaulted,
     );
     for (const field of defaulted) origins[field] = name;

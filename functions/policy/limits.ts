@@ -235,7 +235,8 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     values: cluster(
       (spec) =>
         `[${ISSUERS.map((issuer) => `${spec}.?tls.?${issuer}`).join(', ')}].filter(issuer, issuer.hasValue())` +
-        `.map(issuer, issuer.value()).map(issuer, (${ISSUER_KIND}) + '/' + issuer.name)`,
+        `.map(issuer, issuer.value()).map(issuer, (${ISSUER_KIND}) + '/' + issuer.name)` +
+        ` + (${spec}.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])`,
     ),
   },
   certificateNames: {

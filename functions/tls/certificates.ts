@@ -46,7 +46,7 @@ export const renderCertificateSet = (cluster: Cluster, domains: readonly string[
       namespace: cluster.namespace,
       ...buildMetadata(cluster, clusterLabels(cluster.name)),
     },
-    spec: { certificates },
+    spec: { certificates, ...(cluster.spec.tls?.managed === true && { managedCAs: true }) },
   };
 };
 

@@ -16,19 +16,29 @@ import { checkNames, withNameCheck } from '../composing/taken-names.ts';
 import { CERT_MANAGER_REQUIRED, CERTIFICATE, certManagerRequirement, isCertManagerInstalled } from './cert-manager.ts';
 import { validateCertificate } from './certificate-limits.ts';
 import { CERTIFICATES_READY, notInstalled } from './certificates-ready.ts';
+import { type CertManagerObject, followManagedCA, renderManagedCAs } from './managed-cas.ts';
 
 export const composeCertificates: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
   const set = asRecord(request.observed?.composite?.resource);
   const desired = parseCertificates(request, set);
   const installed = isCertManagerInstalled(request);
-  const required = desired.filter(isRequired);
+  const cas =
+    asRecord(set.spec).managedCAs === true ? renderManagedCAs(String(asRecord(set.metadata).name), desired) : [];
+  // A CA comes first, because its certificates wait for it.
+  const required = [...cas.filter(({ kind }) => kind === CERTIFICATE.kind), ...desired.filter(isRequired)];
   const ready = required.every(({ name }) => isReady(request, name));
+  const certificates = desired.flatMap(
+    (one) => followManagedCA(one, cas, (name) => observedCertificate(request, name)) ?? [],
+  );
   const resources = Object.fromEntries(
-    desired
-      // Return existing Certificates until Crossplane has fetched the CRD, because it deletes omitted objects.
-      .filter(({ name }) => installed ?? observedCertificate(request, name) !== undefined)
-      .map((certificate) => [certificate.name, renderCertificate(request, set, certificate)]),
+    [...cas, ...certificates]
+      // Return existing objects until Crossplane has fetched the CRD, because it deletes omitted ones.
+      .filter((one) => installed ?? request.observed?.resources?.[resourceKey(one)] !== undefined)
+      .map((one) => {
+        const isAwaited = one.kind === CERTIFICATE.kind && required.some(({ name }) => name === one.name);
+        return [resourceKey(one), renderObject(set, one, !isAwaited || isReady(request, one.name))];
+      }),
   );
   const names = checkNames(request, resources);
   const takenNames = [...names.taken.values()];
@@ -87,14 +97,18 @@ const isReady = (request: RunFunctionRequest, name: string): boolean => {
   return isConditionTrue(observed, 'Ready') && !isDeleting(observed);
 };
 
-const renderCertificate = (
-  request: RunFunctionRequest,
+/** A CA's Issuer has the name of its Certificate. */
+const resourceKey = ({ kind, name }: CertManagerObject): string =>
+  kind === CERTIFICATE.kind ? name : `${name}-issuer`;
+
+const renderObject = (
   set: { readonly [key: string]: unknown },
-  { name, labels, annotations, spec }: EtcdCertificateSetCertificate,
+  { kind, name, labels, annotations, spec }: CertManagerObject,
+  isReady: boolean,
 ): Resource => ({
   resource: {
     apiVersion: CERTIFICATE.apiVersion,
-    kind: CERTIFICATE.kind,
+    kind,
     metadata: {
       name,
       namespace: asRecord(set.metadata).namespace,
@@ -102,10 +116,10 @@ const renderCertificate = (
     },
     spec,
   },
-  ready: isReady(request, name) || !isRequired({ spec }) ? 'True' : 'False',
+  ready: isReady ? 'True' : 'False',
 });
 
-const readyCondition = (request: RunFunctionRequest, desired: readonly EtcdCertificateSetCertificate[]): Condition => {
+const readyCondition = (request: RunFunctionRequest, desired: readonly { readonly name: string }[]): Condition => {
   const missing = desired.find(({ name }) => !isConditionTrue(observedCertificate(request, name), 'Ready'));
   if (missing === undefined) {
     return { type: CERTIFICATES_READY, status: 'True', reason: 'CertificatesIssued' satisfies Reason };

@@ -235,6 +235,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...backupText(page, status, now),
       ...archiveText(page, status.archive, now),
       ...(status.archiveSuspended === true ? labelled(page, '', [ARCHIVING_SUSPENDED], 'warn') : []),
+      ...(status.requires === undefined ? [] : labelled(page, 'Clients', [`need ${status.requires.join(' and ')}`])),
       ...certificatesText(page, status, now),
       ...externalText(page, status, now),
       ...policiesText(page, status, now),

@@ -8,6 +8,7 @@ import type { ArchiveStatus } from '../../api/backup/archive.ts';
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -91,6 +92,8 @@ export type ClusterStatus = {
   readonly archive?: Partial<ArchiveStatus>;
   readonly archiveSuspended?: boolean;
   readonly certificates?: { readonly expireAt?: string; readonly problem?: Cause };
+  /** What the members have been observed to require of clients. Absent if they require nothing. */
+  readonly requires?: readonly ('mutual TLS' | 'authentication')[];
   /** Only with `spec.externalService`. */
   readonly external?: { readonly endpoint?: string; readonly problem?: Cause };
   readonly policies?: { readonly matched: readonly string[]; readonly problem?: Cause };
@@ -305,6 +308,16 @@ const buildBackupStatus = (
   });
 };
 
+const enforcedProtections = (quorum: EtcdQuorum | undefined): ClusterStatus['requires'] => {
+  const { conditions = [], authEnabled } = quorum?.status ?? {};
+  const isEnforced = conditions.some(({ type, status }) => type === 'SecurityEnforced' && status === 'True');
+  const protections = [
+    ...(isEnforced && quorum?.spec.tls?.client?.mutual === true ? (['mutual TLS'] as const) : []),
+    ...(authEnabled === true ? (['authentication'] as const) : []),
+  ];
+  return protections.length === 0 ? undefined : protections;
+};
+
 const ORPHANED: Cause = {
   reason: 'Orphaned' satisfies Reason,
   message: 'the EtcdCluster was deleted and its members were kept; the operator no longer manages them',
@@ -387,6 +400,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined
           : omitUndefined({ expireAt: certificatesExpireAt, problem: certificateProblem }),
+      requires: enforcedProtections(quorum),
       external: buildExternalStatus(etcdCluster, conditions),
       policies:
         matched === undefined && policyProblem === undefined

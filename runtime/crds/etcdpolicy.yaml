@@ -122,13 +122,12 @@ spec:
                     backup:
                       type: object
                       description: Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
-                      required: [schedule, destination]
                       x-kubernetes-validations:
-                        - rule: '!has(self.second) || dyn(self.second.destination) != dyn(self.destination)'
+                        - rule: '!has(self.second) || !has(self.destination) || dyn(self.second.destination) != dyn(self.destination)'
                           fieldPath: .second.destination
                           message: spec.defaults.backup.second.destination equals spec.defaults.backup.destination; name another store
                       properties:
-                        schedule: {type: string, minLength: 1, maxLength: 100, description: 'Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 * * * *" (every half hour).'}
+                        schedule: {type: string, minLength: 1, maxLength: 100, description: 'Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 * * * *" (every half hour). Defaults to once a day, at a time that is derived from the cluster''s namespace and name.'}
                         timeZone: {type: string, minLength: 1, maxLength: 64, description: 'Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.'}
                         suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
                         ifExists: {type: string, enum: [Restore, Wait, Ignore], description: 'What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report.'}
@@ -564,11 +563,13 @@ spec:
                       type: object
                       description: Configuration of the client Service.
                       properties:
+                        ipFamilyPolicy: {type: string, enum: [SingleStack, PreferDualStack, RequireDualStack], description: Whether the Service has addresses of both IP families. Defaults to SingleStack.}
                         trafficDistribution: {type: string, enum: [PreferClose, PreferSameZone, PreferSameNode], description: "Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference."}
                     tls:
                       type: object
                       description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
                       properties:
+                        managed: {type: boolean, description: 'Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for this cluster. client and peer each take precedence if they are set.'}
                         client:
                           type: object
                           description: TLS between clients and members, with certificates from your own Secret or from cert-manager. If unset, clients connect in plaintext.
@@ -705,21 +706,18 @@ spec:
                       type: object
                       description: etcd authentication, which you can enable or disable at any time. The root password comes from a Secret and changes when you update that Secret.
                       x-kubernetes-validations:
-                        - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
-                          fieldPath: .rootCredentialsSecretRef
-                          message: spec.defaults.auth.enabled requires spec.defaults.auth.rootCredentialsSecretRef; specify the Secret with the root password
                         - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
                           fieldPath: .rootWithoutPassword
                           message: spec.defaults.auth.rootWithoutPassword and spec.defaults.auth.rootCredentialsSecretRef are mutually exclusive; remove one of them
                       properties:
-                        enabled: {type: boolean, default: false, description: Whether clients must authenticate. Requires spec.tls.client or allowPlaintext.}
+                        enabled: {type: boolean, default: false, description: Whether clients must authenticate. Requires client TLS or allowPlaintext.}
                         allowUsers: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: "Which other namespaces may have EtcdUsers for this cluster, and with which keys. EtcdUsers in the cluster's own namespace are always allowed. Narrowing a rule revokes what it no longer allows.", items: {type: object, required: [namespaceSelector, prefixes], properties: {namespaceSelector: {type: object, description: Selects namespaces by label. An empty selector selects all of them., properties: {matchLabels: {type: object, maxProperties: 16, description: Labels that the namespace must have., additionalProperties: {type: string, maxLength: 63, description: Label value.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: Requirements that the namespace's labels must all meet., items: {type: object, required: [key, operator], x-kubernetes-validations: [{rule: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)", message: 'spec.defaults.auth.allowUsers[].namespaceSelector needs values with In and NotIn, and none with other operators; correct the expression'}], properties: {key: {type: string, minLength: 1, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How to compare the label.}, values: {type: array, maxItems: 256, x-kubernetes-list-type: atomic, description: 'Label values, for In and NotIn.', items: {type: string, maxLength: 63}}}}}}}, prefixes: {type: array, minItems: 1, maxItems: 32, x-kubernetes-list-type: atomic, description: "An EtcdUser may ask for these prefixes and any below them. Each ends in a slash. {namespace} stands for the EtcdUser's namespace, as in /tenants/{namespace}/.", items: {type: string, maxLength: 256, x-kubernetes-validations: [{rule: "self.matches('^([!-z|~]|[{]namespace[}])*/$')", message: 'spec.defaults.auth.allowUsers[].prefixes must end in a slash and be printable ASCII, with braces only in {namespace}; use a prefix such as /tenants/{namespace}/'}]}}, access: {type: string, enum: [Read, ReadWrite], description: The most that an EtcdUser may ask for. Defaults to ReadWrite.}}}}
-                        resetRootPasswordOnRestore: {type: boolean, description: 'Set to restore a snapshot or archive whose root password is lost. If the data accepts no password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory storage.'}
+                        resetRootPasswordOnRestore: {type: boolean, description: 'Set to restore a snapshot or archive whose root password is lost. If the data accepts no password that the operator has, root gets the one from rootCredentialsSecretRef. Applies at bootstrap, to an EtcdRestore and to a recovery from a backup. Has no effect with in-memory storage. Defaults to true if the password is generated.'}
                         rootWithoutPassword: {type: boolean, description: 'Set for taken-over or restored data whose root user has no password. The operator then authenticates with its client certificate, whose common name must be root. It cannot enable authentication in this mode.'}
                         rootCredentialsSecretRef:
                           type: object
                           required: [name]
-                          description: Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key.
+                          description: Secret of type kubernetes.io/basic-auth or Opaque with the root password in its password key. If unset, the operator generates the Secret <cluster>-generated-root.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                     defragmentation:

@@ -627,6 +627,7 @@ spec:
                   type: object
                   description: The cluster's certificates and their sources.
                   properties:
+                    managedCAs: {type: boolean, description: Whether cert-manager issues CAs for this cluster.}
                     client:
                       type: object
                       required: [source, serverSecretName, mutual]
@@ -725,6 +726,7 @@ spec:
                               maxLength: 256
                           access: {type: string, enum: [Read, ReadWrite], description: The most that an EtcdUser may ask for. Defaults to ReadWrite.}
                     maxUsersPerNamespace: {type: integer, format: int32, minimum: 0, description: The limit that policies set on the EtcdUsers of each namespace. Defaults to 1000.}
+                    generatePassword: {type: boolean, description: Whether the controller creates the Secret with the root password.}
                     resetRootPasswordOnRestore: {type: boolean, description: Whether a restore from a backup replaces a root password that the operator does not have.}
                     rootCredentialsSecretName: {type: string, maxLength: 253, description: Secret of type kubernetes.io/basic-auth with the root password. Set when enabled is true.}
                 externalNames:

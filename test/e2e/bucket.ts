@@ -1,4 +1,7 @@
 /** A bucket on the test cluster's S3 server, used by the Pods of a namespace and read by the test. */
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
@@ -40,4 +43,15 @@ export const ensureBucket = async ({ s3 }: Pick<Cluster, 's3'>, name: string): P
     open: () => createS3Store({ endpoint: hostEndpoint, bucket: name, region, credentials }),
     keyOf: (uri = '') => uri.replace(`s3://${name}/`, ''),
   };
+};
+
+/** Reads a file of examples/, with the test cluster's S3 server in place of the placeholders. */
+export const readExample = async ({ cluster }: { readonly cluster: Cluster }, file: string): Promise<string> => {
+  const text = await readFile(join(import.meta.dirname, '../../examples', file), 'utf8');
+  if (!text.includes('change-me')) return text;
+  const { location, secret } = await ensureBucket(cluster, 'etcd');
+  const values: Record<string, string> = { ...secret('s3').stringData, key: randomBytes(32).toString('base64') };
+  return text
+    .replace('https://s3.example.org', String(location.endpoint))
+    .replaceAll(/(\w+): change-me/g, (_, name) => `${name}: "${values[name]}"`);
 };

@@ -14,6 +14,7 @@ const clientWith = (more: Spec): Spec => ({
   },
 });
 const peerWith = (more: Spec): Spec => ({ tls: { peer: { certManager: { issuerRef: { name: 'ca' }, ...more } } } });
+const managed = { tls: { managed: true } };
 const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
 
 const ECDSA_SUITE = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
@@ -264,10 +265,16 @@ export const invalidTlsSpecs: [string, Spec, string, string][] = [
     'remove one of them',
   ],
   [
-    'auth without a password',
-    { auth: { enabled: true }, tls: { client: own } },
+    'a takeover with a generated password',
+    { auth: { enabled: true }, tls: { client: own }, takeover: { statefulSet: 'old', service: 'old' } },
     'spec.auth.rootCredentialsSecretRef',
-    'specify the Secret with the root password',
+    'specify the Secret with their root password',
+  ],
+  [
+    'managed TLS without a suite for its keys',
+    { ...managed, options: { cipherSuites: [RSA_SUITE] } },
+    SUITES,
+    'add one',
   ],
 ];
 
@@ -293,6 +300,8 @@ const modes = sources.flatMap((client) =>
 
 export const validTlsSpecs: [string, Spec][] = [
   ...modes,
+  ['managed TLS with a generated password', { ...managed, auth: { enabled: true } }],
+  ['an external Service with managed TLS', { ...external(), ...managed }],
   ...[
     ...withSuites(clientWith({}), ECDSA_SUITE),
     ...withSuites(peerWith(rsa), ECDSA_SUITE, 'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305'),
@@ -362,6 +371,15 @@ export const validTlsSpecs: [string, Spec][] = [
  * message.
  */
 export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
+  ['the removal of managed TLS', managed, {}, 'spec.tls', 'can only be replaced'],
+  ['managed TLS replaced for clients only', managed, { tls: { client: mutual } }, 'spec.tls', 'can only be replaced'],
+  [
+    'managed TLS that is no longer mutual',
+    managed,
+    { tls: { managed: true, client: issued } },
+    'spec.tls',
+    'can only be replaced',
+  ],
   ['the removal of client TLS', { tls: { client: own } }, { tls: {} }, 'spec.tls.client', 'cannot be removed'],
   [
     'the removal of peer TLS',
@@ -388,6 +406,16 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
 ];
 
 export const tlsChanges: [string, Spec, Spec][] = [
+  [
+    'own certificates replaced by managed TLS',
+    { tls: { client: mutual, peer: { secretRef: { name: 'peer' } } } },
+    managed,
+  ],
+  [
+    'managed TLS replaced by own certificates',
+    managed,
+    { tls: { client: mutual, peer: { secretRef: { name: 'peer' } } } },
+  ],
   ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
   [
     'the removal of peer TLS that only a cancelled takeover needed',

@@ -76,7 +76,11 @@ const bytes = (view: SecretView | undefined, key: string): Buffer | undefined =>
 
 const text = (view: SecretView | undefined, key: string): string | undefined => bytes(view, key)?.toString('utf8');
 
-const readPassword = (name: string | undefined, view: SecretView | undefined): Access['password'] => {
+const readPassword = (
+  name: string | undefined,
+  view: SecretView | undefined,
+  types: readonly string[],
+): Access['password'] => {
   const unavailable = (
     reason: Extract<ObservedAuth['password'], { known: false }>['reason'],
     why: string,
@@ -90,8 +94,8 @@ const readPassword = (name: string | undefined, view: SecretView | undefined): A
   }
   if (view.is === 'absent') return unavailable('SecretMissing', `root password Secret ${name} does not exist`);
   const { type = 'Opaque' } = view.secret;
-  if (!PASSWORD_TYPES.includes(type)) {
-    return unavailable('SecretWrongType', `Secret ${name} has type ${type}, expected ${PASSWORD_TYPES.join(' or ')}`);
+  if (!types.includes(type)) {
+    return unavailable('SecretWrongType', `Secret ${name} has type ${type}, expected ${types.join(' or ')}`);
   }
   const value = text(view, 'password');
   if (value === undefined) {
@@ -224,7 +228,9 @@ export const buildAccess = (
   read: ReadSecret,
 ): Access => {
   const secret = spec?.auth?.rootCredentialsSecretName;
-  const password = readPassword(secret, secret === undefined ? undefined : views.get(secret));
+  // An unrelated Secret with the name of the generated one must not be sent to the members.
+  const types = spec?.auth?.generatePassword === true ? [IN_USE_TYPE] : PASSWORD_TYPES;
+  const password = readPassword(secret, secret === undefined ? undefined : views.get(secret), types);
   const kept = readStoredPasswords(views.get(inUseSecretName(cluster, 'root')));
   return {
     ...buildTlsConfig(cluster, spec?.tls?.client, views, certificates, read),

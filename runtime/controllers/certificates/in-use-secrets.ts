@@ -3,13 +3,13 @@
  * a step, because steps may be logged.
  */
 
-import type { Secret } from 'kubernetes-types/core/v1.js';
+import type { PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
+import { generatedRootSecretName, IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type InUse, inUseSecret, isVolumeOwner, rootSecretOwners } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
-import { KubeError, resources } from '../../ports/kube.ts';
+import { KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { type NamedSecrets, secretBytes } from '../../ports/secrets.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 
@@ -81,26 +81,34 @@ export const writeInUseSecret = async (
   );
 };
 
+export const clusterVolumes = (
+  { caches }: Pick<ControllerContext, 'caches'>,
+  cluster: ClusterName,
+): readonly Stored<PersistentVolumeClaim>[] =>
+  caches.volumes.byIndex(clusterKey(cluster)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+
 /** Adds the owners that keep the root password for as long as the cluster or any of its volumes exists. */
 export const ensureRootSecretOwners = async (
-  { kube, secrets, caches }: ControllerContext,
+  ctx: ControllerContext,
   { namespace, name: cluster }: ClusterName,
   quorum: NonNullable<Observed['quorum']>,
   signal: AbortSignal,
 ): Promise<void> => {
-  const view = secrets.get(namespace, inUseSecretName(cluster, 'root'));
-  if (quorum.deleting || view.is !== 'there' || view.secret.type !== IN_USE_TYPE) return;
-  const { name, uid, resourceVersion, ownerReferences: present = [] } = view.secret.metadata;
-  const volumes = caches.volumes
-    .byIndex(clusterKey({ namespace, name: cluster }))
-    .flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [metadata] : []));
-  const ownerReferences = rootSecretOwners(present, { cluster, quorum }, volumes);
-  if (ownerReferences === undefined) return;
-  secrets.keep(
-    await kube.mergePatch<Secret>(
-      { resource: resources.secrets, namespace, name },
-      { metadata: { uid, resourceVersion, ownerReferences } },
-      { signal, fieldManager: FIELD_MANAGER },
-    ),
-  );
+  const { kube, secrets } = ctx;
+  const generated = quorum.spec.auth?.generatePassword === true ? [generatedRootSecretName(cluster)] : [];
+  for (const name of [inUseSecretName(cluster, 'root'), ...generated]) {
+    const view = secrets.get(namespace, name);
+    if (quorum.deleting || view.is !== 'there' || view.secret.type !== IN_USE_TYPE) continue;
+    const { uid, resourceVersion, ownerReferences: present = [] } = view.secret.metadata;
+    const volumes = clusterVolumes(ctx, { namespace, name: cluster }).map(({ metadata }) => metadata);
+    const ownerReferences = rootSecretOwners(present, { cluster, quorum }, volumes);
+    if (ownerReferences === undefined) continue;
+    secrets.keep(
+      await kube.mergePatch<Secret>(
+        { resource: resources.secrets, namespace, name },
+        { metadata: { uid, resourceVersion, ownerReferences } },
+        { signal, fieldManager: FIELD_MANAGER },
+      ),
+    );
+  }
 };

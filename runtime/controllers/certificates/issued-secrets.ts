@@ -4,23 +4,33 @@
  *
  * Each Secret has two owners and is deleted once both are. The EtcdCluster keeps it for the cluster's lifetime, even if
  * the Certificate is deleted. The Certificate keeps it because cert-manager would reissue a Secret that was deleted
- * before its Certificate.
+ * before its Certificate. The volumes also own a CA's Secret, so that clients still trust an undeleted cluster.
  */
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, type CertificatePurpose, certificateSecretName, LABELS } from '../../../api/names.ts';
+import {
+  ANNOTATIONS,
+  type CertificatePurpose,
+  certificateSecretName,
+  LABELS,
+  MANAGED_CAS,
+  managedCASecretName,
+} from '../../../api/names.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { apiVersionOf, isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
-import { ensureRootSecretOwners } from './in-use-secrets.ts';
+import { clusterVolumes, ensureRootSecretOwners } from './in-use-secrets.ts';
 
 /**
  * The retry delay after a rejected request (usually a missing permission) or while a Certificate is missing. Retrying
  * sooner would not help.
  */
 const RETRY_MS = 60_000;
+
+const caSecretNames = (cluster: string, tls: EtcdQuorumTls | undefined): readonly string[] =>
+  tls?.managedCAs === true ? MANAGED_CAS.map((role) => managedCASecretName(cluster, role)) : [];
 
 /** Lists the names of the Secrets that cert-manager issues for this spec, whether or not they exist yet. */
 export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefined): readonly string[] => {
@@ -33,7 +43,7 @@ export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefine
       : []),
     ...(peer?.source === 'CertManager' ? (['peer'] as const) : []),
   ];
-  return purposes.map((purpose) => certificateSecretName(cluster, purpose));
+  return [...purposes.map((purpose) => certificateSecretName(cluster, purpose)), ...caSecretNames(cluster, tls)];
 };
 
 export const CERTIFICATE_NAME = 'cert-manager.io/certificate-name';
@@ -59,13 +69,15 @@ const ownerUID = ({ metadata }: Stored<Secret>, resource: Resource): string | un
 const hasKeepAnnotation = ({ metadata }: Stored<Secret>): boolean =>
   metadata.annotations?.[ANNOTATIONS.keep] !== undefined;
 
-const hasExpectedOwners = (secret: Stored<Secret>, clusterUID: string): boolean => {
+const hasExpectedOwners = (secret: Stored<Secret>, clusterUID: string, volumes: readonly OwnerReference[]): boolean => {
   const [etcdCluster, certificate] = [resources.etcdclusters, resources.certificates].map((owner) =>
     ownerUID(secret, owner),
   );
   return hasKeepAnnotation(secret)
     ? etcdCluster === undefined && certificate === undefined
-    : etcdCluster === clusterUID && certificate !== undefined;
+    : etcdCluster === clusterUID &&
+        certificate !== undefined &&
+        volumes.every(({ uid }) => secret.metadata.ownerReferences?.some((owner) => owner.uid === uid));
 };
 
 export const referenceTo = (resource: Resource, { metadata: { name, uid } }: Stored<KubeObject>): OwnerReference => ({
@@ -105,9 +117,15 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
   ): Promise<boolean> => {
     const { controllerUID: clusterUID } = quorum;
     if (quorum.deleting || clusterUID === undefined) return true;
+    const volumeOwners = (secret: string): OwnerReference[] =>
+      caSecretNames(cluster.name, quorum.spec.tls).includes(secret)
+        ? clusterVolumes(ctx, cluster).map((volume) => referenceTo(resources.persistentvolumeclaims, volume))
+        : [];
     const outdated = issuedSecretNames(cluster.name, quorum.spec.tls).flatMap((name) => {
       const view = secrets.get(cluster.namespace, name);
-      return view.is === 'there' && isIssued(view.secret, cluster.name) && !hasExpectedOwners(view.secret, clusterUID)
+      return view.is === 'there' &&
+        isIssued(view.secret, cluster.name) &&
+        !hasExpectedOwners(view.secret, clusterUID, volumeOwners(name))
         ? [view.secret]
         : [];
     });
@@ -121,7 +139,7 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
       const ownerReferences: OwnerReference[] = [];
       if (!hasKeepAnnotation(secret)) {
         const certificate = await getCertificate(secret, cluster.namespace, signal);
-        ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster));
+        ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster), ...volumeOwners(secret.metadata.name));
         if (certificate === undefined) complete = false;
         else ownerReferences.push(referenceTo(resources.certificates, certificate));
       }

@@ -1,7 +1,11 @@
 /** Executes the steps that enable or disable etcd authentication and change the root password. */
+import { randomBytes } from 'node:crypto';
+import { generatedRootSecretName } from '../../../api/names.ts';
+import { inUseSecret } from '../../core/certificates/in-use-secret.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
-import type { ClusterName } from '../context.ts';
+import { resources } from '../../ports/kube.ts';
+import { type ClusterName, FIELD_MANAGER } from '../context.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
 import { writeInUseSecret } from './in-use-secrets.ts';
@@ -27,7 +31,18 @@ const clusterName = ({ observed }: StepContext): ClusterName => ({
   name: observed.cluster,
 });
 
+const generatePassword = async ({ ctx, observed, signal }: StepContext): Promise<Outcome> => {
+  const { namespace, cluster, quorum } = observed;
+  if (quorum === undefined) return DONE;
+  const data = { username: btoa('root'), password: btoa(randomBytes(24).toString('hex')) };
+  const secret = inUseSecret({ namespace, cluster, quorum, purpose: 'root', data });
+  const named = { ...secret, metadata: { ...secret.metadata, name: generatedRootSecretName(cluster) } };
+  ctx.secrets.keep(await ctx.kube.create(resources.secrets, named, { signal, fieldManager: FIELD_MANAGER }));
+  return DONE;
+};
+
 export const keepPassword = async (stepCtx: StepContext, { as }: StepOf<'KeepPassword'>): Promise<Outcome> => {
+  if (as === 'generated') return generatePassword(stepCtx);
   await writeInUseSecret(stepCtx, {
     purpose: 'root',
     data: stepCtx.ctx.clientFactory.inUseSecretData(clusterName(stepCtx), as),

@@ -108,9 +108,13 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
 export const checkPassword: Rule<Recorded> = {
   whileSuspended: 'report',
   about: 'Certificates',
+  // As long as the stored copy works, no repair has to wait for a new generated password.
+  deferOnFailure: (s) => isBootstrapped(s) && s.observed.auth?.accepted !== 'none',
   evaluate: (s) => {
     const { auth } = s.observed;
     if (auth === undefined) return undefined;
+    const isMissing = !auth.password.known && auth.password.reason === 'SecretMissing';
+    if (isMissing && s.quorum.spec.auth?.generatePassword === true) return { do: 'KeepPassword', as: 'generated' };
     if (auth.accepted !== 'none') return holdNewCluster(s, auth);
     // The user may respond by restoring other data, or by allowing the restore to reset the password.
     const restart = isUnbootstrapped(s) ? formFromSnapshot.evaluate(s) : undefined;

@@ -536,9 +536,9 @@ export type Step =
 
   /**
    * Writes the root password to the controller's own Secret. `next` adds it before it is set in etcd, and `inForce`
-   * drops the others after etcd has accepted it.
+   * drops the others after etcd has accepted it. `generated` instead creates the Secret that it comes from.
    */
-  | { readonly do: 'KeepPassword'; readonly as: 'next' | 'inForce' }
+  | { readonly do: 'KeepPassword'; readonly as: 'generated' | 'next' | 'inForce' }
   /**
    * Creates the user and the role, then enables authentication. On a retry, etcd rejects each completed call with a
    * distinct error.

@@ -21,7 +21,7 @@ export const passwordStoredFirst: Invariant = {
     },
     KeepPassword: (s, step) => {
       const { accepted } = s.observed.auth ?? {};
-      return step.as === 'next' || accepted === 'password'
+      return step.as !== 'inForce' || accepted === 'password'
         ? undefined
         : `the operator has not authenticated with the password in the Secret (login: ${accepted})`;
     },

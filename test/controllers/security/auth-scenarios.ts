@@ -3,7 +3,7 @@
  * a log.
  */
 import assert from 'node:assert/strict';
-import { inUseSecretName, LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import { generatedRootSecretName, inUseSecretName, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import type { Scenario } from '../scenario.ts';
@@ -89,6 +89,38 @@ const assertNotLeaked = (harness: Harness, ...passwords: readonly string[]): voi
 };
 
 export const authScenarios: readonly Scenario[] = [
+  {
+    name: 'generates the root password, and another one if its Secret is deleted',
+    run: async (harness) => {
+      const generated = (): string =>
+        atob(harness.get(resources.secrets, generatedRootSecretName(CLUSTER))?.data?.password ?? '');
+      putCertificates(harness);
+      harness.apply({ replicas: 3, tls: fullTls, auth: { enabled: true } });
+      await harness.settled();
+      const first = generated();
+      await untilPasswordApplied(harness, first);
+      deleteSecret(harness, generatedRootSecretName(CLUSTER));
+      await harness.until(() => !['', first].includes(generated()), 'there is a new password');
+      await untilPasswordApplied(harness, generated());
+      assertNotLeaked(harness, first, generated());
+    },
+    verify: (harness) => assert.equal(harness.quorum?.status?.authEnabled, true),
+  },
+  {
+    name: 'does not use an unrelated Secret that has the name of the generated one',
+    skipCrashes: true,
+    run: async (harness) => {
+      const metadata = { name: generatedRootSecretName(CLUSTER), namespace: NAMESPACE };
+      harness.store.put(resources.secrets, { metadata, data: { password: base64('theirs') } } as never);
+      putCertificates(harness);
+      harness.apply({ replicas: 1, tls: fullTls, auth: { enabled: true } });
+      await untilStalled(harness, 'SecretWrongType');
+      assert.deepEqual(harness.pods, []);
+      deleteSecret(harness, metadata.name);
+      await harness.settled();
+    },
+    verify: async (harness) => assert.deepEqual(await accepts(harness, 'theirs'), [false]),
+  },
   {
     name: 'enables authentication once all members are serving, rotates the password with the Secret, and disables it',
     setup: bootstrapped,

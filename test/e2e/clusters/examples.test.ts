@@ -1,17 +1,16 @@
 /** Each manifest in examples/ must work once its placeholders are filled in. This file covers those without TLS. */
 
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, networkPolicyName } from '../../../api/names.ts';
-import { ensureBucket } from '../bucket.ts';
+import { readExample } from '../bucket.ts';
 import { podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { assertSingleCluster } from '../identity.ts';
-import { allKinds, inNamespace, type TestNamespace } from '../namespace.ts';
+import { allKinds, inNamespace } from '../namespace.ts';
 import { cases } from '../variants.ts';
 
 const directory = join(import.meta.dirname, '../../../examples');
@@ -20,7 +19,7 @@ const directory = join(import.meta.dirname, '../../../examples');
  * act on an existing cluster have their own tests.
  */
 const files = (await readdir(directory))
-  .filter((name) => name.endsWith('.yaml') && !/^(tls|restore|defrag|users)\b/.test(name))
+  .filter((name) => name.endsWith('.yaml') && !/^(tls|production|restore|defrag|users)\b/.test(name))
   .sort();
 
 /** Together these cover most settings of the other examples. */
@@ -32,17 +31,6 @@ const objectsIn = async (file: string) =>
 const readCluster = async (file: string): Promise<EtcdCluster & { metadata: { name: string } }> =>
   (await objectsIn(file)).find(({ kind }) => kind === 'EtcdCluster');
 
-/** A cluster with `backup.ifExists` starts only once it has read its store. */
-const fillPlaceholders = async ({ cluster }: TestNamespace, file: string): Promise<string> => {
-  const text = await readFile(join(directory, file), 'utf8');
-  if (!text.includes('change-me')) return text;
-  const { location, secret } = await ensureBucket(cluster, 'etcd');
-  const values: Record<string, string> = { ...secret('s3').stringData, key: randomBytes(32).toString('base64') };
-  return text
-    .replace('https://s3.example.org', String(location.endpoint))
-    .replaceAll(/(\w+): change-me/g, (_, name) => `${name}: "${values[name]}"`);
-};
-
 describe('examples/', () => {
   for (const file of cases(
     MOST_COMPLETE,
@@ -52,7 +40,7 @@ describe('examples/', () => {
       `${file} results in a working cluster whose Pods have the configured settings`,
       inNamespace('example', async (ns) => {
         const { metadata, spec } = await readCluster(file);
-        await ns.kubectl(['apply', '-f', '-'], { input: await fillPlaceholders(ns, file) });
+        await ns.kubectl(['apply', '-f', '-'], { input: await readExample(ns, file) });
         await ready(ns, metadata.name);
         await assertSingleCluster(ns, metadata.name, spec.replicas ?? 3);
 

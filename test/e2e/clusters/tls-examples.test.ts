@@ -8,6 +8,7 @@ import { PORTS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { binaryPath, builds, ensureEtcd } from '../../../scripts/lib/builds.ts';
 import { run } from '../../../scripts/lib/command.ts';
+import { readExample } from '../bucket.ts';
 import { condition, conditionOf, getCluster, podsOf, ready, VERSION, waitForCleanup } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { allKinds, inNamespace, type TestNamespace } from '../namespace.ts';
@@ -138,6 +139,16 @@ describe('examples/ with TLS', () => {
       await ns.kubectl(['get', password]);
       await ns.kubectl(['delete', 'pvc', '--all']);
       await ns.kubectl(['wait', '--for=delete', password, '--timeout=60s']);
+    }),
+  );
+
+  test(
+    'production.yaml: the application writes with the certificate of its own user',
+    inNamespace('production', async (ns) => {
+      await ns.kubectl(['apply', '-f', '-'], { input: await readExample(ns, 'production.yaml') });
+      await ready(ns, 'prod', { deadlineMs: 240_000 });
+      await ns.kubectl(['wait', 'job/app', '--for=condition=Complete', '--timeout=4m'], { timeoutMs: 250_000 });
+      await condition(() => getCluster(ns, 'prod'), 'Exposed', { status: 'False' });
     }),
   );
 
