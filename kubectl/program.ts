@@ -9,6 +9,7 @@ import { check } from './commands/check/command.ts';
 import { convert } from './commands/convert/command.ts';
 import { ctl } from './commands/ctl/command.ts';
 import { defrag } from './commands/defrag/command.ts';
+import { drill } from './commands/drill/command.ts';
 import { explain } from './commands/explain/command.ts';
 import { history } from './commands/history/command.ts';
 import { lead } from './commands/lead/command.ts';
@@ -54,6 +55,7 @@ export const COMMANDS: readonly Command[] = [
   logs,
   ctl,
   check,
+  drill,
   report,
   migrate,
   convert,

@@ -32,6 +32,7 @@ describe('shell completion offers', () => {
       'logs',
       'ctl',
       'check',
+      'drill',
       'report',
       'migrate',
       'convert',

@@ -224,6 +224,21 @@ program
   );
 
 program
+  .command('drill-client')
+  .description('write to the cluster of a drill, and verify that it keeps every acknowledged write')
+  .requiredOption('--written <count>', 'the acknowledged writes of earlier clients', Number)
+  .action(async ({ written }: { written: number }) => (await import('./drill.ts')).drillClientCommand(written));
+
+program
+  .command('drill-store')
+  .description('check that an object can be deleted from the store of a drill')
+  .option('--all', "delete the drill's backups instead")
+  .option('--message <file>', 'file for the termination message', '/dev/termination-log')
+  .action(async ({ all, message }: { all?: true; message: string }) =>
+    (await import('./drill.ts')).drillStoreCommand(all === true, message),
+  );
+
+program
   .command('decrypt')
   .description('decrypt a stored snapshot so that you can restore it with etcdutl, without the operator')
   .requiredOption('--keys <directory>', 'directory with one file per entry of the key Secret')

@@ -12,7 +12,7 @@ export type Terminal = {
   readonly directory: string;
   readonly env: NodeJS.ProcessEnv;
   /** Runs a command line and returns its output and exit code. */
-  run(line: string): Promise<{ readonly output: string; readonly code: number }>;
+  run(line: string, timeoutMs?: number): Promise<{ readonly output: string; readonly code: number }>;
   /** Runs a command line and asserts on its output and exit code. */
   type(line: string, expected: RegExp, code?: number): Promise<void>;
   transcript(): string;
@@ -43,9 +43,9 @@ export const openTerminal = async (ns: TestNamespace, t: TestContext, role?: 'vi
   const env = { HOME: directory, KUBECONFIG: join(directory, 'config'), PATH };
   await writeFile(env.KUBECONFIG, JSON.stringify(config));
   const blocks: string[] = [];
-  const runLine: Terminal['run'] = async (line) => {
+  const runLine: Terminal['run'] = async (line, timeoutMs = 300_000) => {
     const script = `exec 2>&1; ${line}; echo "exit $?"`;
-    const all = await run(['sh', '-c', script], { env, cwd: directory, timeoutMs: 300_000 });
+    const all = await run(['sh', '-c', script], { env, cwd: directory, timeoutMs });
     const end = all.lastIndexOf('exit ');
     return { output: all.slice(0, end), code: Number(all.slice(end + 'exit '.length)) };
   };
