@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { Node } from 'kubernetes-types/core/v1.js';
+import { urlHost } from '../../api/hosts.ts';
 import { binaryPath, buildDirectory, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { installArgocd } from './argocd.ts';
@@ -12,7 +13,9 @@ import {
   configDirectory,
   daemon,
   dnsAddress,
-  nodeAddress,
+  hostIPv6,
+  isIPv6,
+  nodeIP,
   nodeNames,
   provisioner,
   registryAddress,
@@ -36,7 +39,7 @@ export const s3 = {
   /** For clients inside the cluster. */
   endpoint: 'http://s3.s3.svc:7070',
   /** For clients on this machine. It works only while the first node runs. */
-  hostEndpoint: `http://${nodeAddress('n1')}:${s3NodePort}`,
+  hostEndpoint: `http://${urlHost(nodeIP('n1'))}:${s3NodePort}`,
   accessKey: 'etcd-operator',
   secretKey: 'etcd-operator-secret',
   region: 'us-east-1',
@@ -58,7 +61,7 @@ export const addonWorkloads: Readonly<Record<OptionalAddon, readonly Workload[]>
 };
 
 export async function applyDns(): Promise<void> {
-  await apply(await readManifests('coredns', { image: corednsImage, address: dnsAddress }));
+  await apply(await readManifests('coredns', { image: corednsImage, address: dnsAddress, hostIPv6 }));
 }
 
 /** Creates the default StorageClass `local-path`, whose volumes are directories on the node's disk. */
@@ -71,8 +74,10 @@ export async function startProvisioner(): Promise<void> {
   await startDaemon(daemon('local-volumes'), [process.execPath, join(import.meta.dirname, 'local-volumes.ts')]);
 }
 
-export function startRegistry(): Promise<void> {
-  return serveRegistry('registry', registryAddress);
+export async function startRegistry(): Promise<void> {
+  await serveRegistry('registry', registryAddress);
+  const storage = { filesystem: { rootdirectory: join(stateDirectory, 'registry') } };
+  if (isIPv6) await serveRegistry('registry-ipv6', `[${hostIPv6}]:5000`, { storage });
 }
 
 /** Starts a registry as the daemon `name`, unless it is running. `settings` are added to its configuration. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { binaryPath, etcdBuild } from '../../scripts/lib/builds.ts';
 import { versions } from '../../scripts/lib/versions.ts';
-import { apiServerPort, daemon, hostAddress, serviceNetwork, stateDirectory } from './layout.ts';
+import { apiServerPort, daemon, hostIP, serviceNetwork, stateDirectory } from './layout.ts';
 import { kubeconfigFile, pkiFile } from './pki.ts';
 import { COMPONENT_TIMEOUT_MS, findDaemon, logTail, startDaemon } from './processes.ts';
 import { clusterBinary } from './record.ts';
@@ -35,8 +35,8 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
       return [
         await clusterBinary(program),
         `--etcd-servers=${etcdClient}`,
-        `--advertise-address=${hostAddress}`,
-        `--bind-address=${hostAddress}`,
+        `--advertise-address=${hostIP}`,
+        `--bind-address=${hostIP}`,
         `--secure-port=${apiServerPort}`,
         `--client-ca-file=${pkiFile('ca.crt')}`,
         `--tls-cert-file=${pkiFile('apiserver.crt')}`,
@@ -128,7 +128,7 @@ export async function getFromApiServer(path: string): Promise<{ status: number; 
   );
   const none = { status: 0, body: '' };
   return new Promise((resolve) => {
-    const address = { host: hostAddress, port: apiServerPort, path };
+    const address = { host: hostIP, port: apiServerPort, path };
     // No keep-alive agent, because an open connection would keep this process running.
     const call = request({ ...address, ca, cert, key, agent: false }, (response) => {
       const chunks: Buffer[] = [];

@@ -72,9 +72,7 @@ async function requireCrossplane(cluster: Cluster): Promise<void> {
   ]);
   if (found.trim() !== '') return;
   throw new Error(
-    'The operator needs Crossplane, which this cluster does not have. Install version 2 first:\n' +
-      '  helm repo add crossplane-stable https://charts.crossplane.io/stable\n' +
-      '  helm install crossplane crossplane-stable/crossplane -n crossplane-system --create-namespace --wait',
+    'The operator needs Crossplane, which this cluster does not have. Run: sh deploy/install.sh --prerequisites',
   );
 }
 

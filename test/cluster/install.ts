@@ -1,4 +1,5 @@
 /** Builds the operator and installs it in the same steps as a user: images, function package, `kubectl apply -k`. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { withLock } from '../../scripts/lib/lock.ts';
@@ -8,6 +9,7 @@ import { root } from '../../scripts/release/bundle.ts';
 import { functionName, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
+import { registryForPods } from './layout.ts';
 import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 export type InstallOptions = {
@@ -110,7 +112,8 @@ async function openRegistry(cluster: Cluster, progress: Progress): Promise<Regis
     return startDemoRegistry(cluster);
   }
   const address = registryOf(cluster);
-  return { forPush: address, forNodes: address, forCrossplane: address, [Symbol.dispose]: () => undefined };
+  const forCrossplane = cluster.local ? registryForPods : address;
+  return { forPush: address, forNodes: address, forCrossplane, [Symbol.dispose]: () => undefined };
 }
 
 function registryOf(cluster: Cluster): string {

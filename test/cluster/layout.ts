@@ -12,9 +12,22 @@ export const bridge = 'etcdop0';
 export const hostAddress = '10.89.0.1';
 export const apiServerPort = 6443;
 export const registryAddress = `${hostAddress}:5000`;
-export const podNetwork = '10.244.0.0/16';
-export const serviceNetwork = '10.96.0.0/16';
-export const dnsAddress = '10.96.0.10';
+
+/**
+ * Whether Kubernetes has only IPv6: for the API server, Nodes, Pods and Services. The nodes' container runtimes still
+ * pull images over the IPv4 addresses above, which Pods cannot reach.
+ */
+export const isIPv6 = process.env.ETCD_OPERATOR_IPV6 === '1';
+
+export const hostIPv6 = 'fd89::1';
+/** The address at which Pods reach this machine. */
+export const hostIP = isIPv6 ? hostIPv6 : hostAddress;
+/** Crossplane needs a name with a dot, and uses plain HTTP for this domain. */
+export const registryForPods = isIPv6 ? 'registry.localhost:5000' : registryAddress;
+export const podNetwork = isIPv6 ? 'fd89:244::/32' : '10.244.0.0/16';
+export const serviceNetwork = isIPv6 ? 'fd89:96::/112' : '10.96.0.0/16';
+export const serviceAddress = (host: number): string => (isIPv6 ? `fd89:96::${host}` : `10.96.0.${host}`);
+export const dnsAddress = serviceAddress(10);
 
 /** The control group that contains the groups of all nodes. */
 export const controlGroup = 'etcd-operator';
@@ -34,8 +47,13 @@ export function nodeAddress(node: NodeName): string {
   return `10.89.0.${10 + nodeIndex(node)}`;
 }
 
+/** The address of the Node object. */
+export function nodeIP(node: NodeName): string {
+  return isIPv6 ? `fd89::${10 + nodeIndex(node)}` : nodeAddress(node);
+}
+
 export function podSubnet(node: NodeName): string {
-  return `10.244.${nodeIndex(node)}.0/24`;
+  return isIPv6 ? `fd89:244:${nodeIndex(node)}::/64` : `10.244.${nodeIndex(node)}.0/24`;
 }
 
 /** The name of the host's end of a node's veth pair. */

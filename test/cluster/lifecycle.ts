@@ -24,7 +24,7 @@ import { controlPlanePrograms, isApiServerReady, startControlPlane } from './con
 import { ensurePackages } from './debian.ts';
 import { localFaults } from './faults.ts';
 import { certManager, ensureImages, etcdImage, s3Server, systemImages } from './images.ts';
-import { adminKubeconfig, daemon, nodeNames, stateDirectory } from './layout.ts';
+import { adminKubeconfig, daemon, isIPv6, nodeNames, stateDirectory } from './layout.ts';
 import { blockServiceNetwork, createBridge, removeBridge } from './network.ts';
 import {
   bootNode,
@@ -45,6 +45,7 @@ const lockFile = `${stateDirectory}.lock`;
 const daemonNames = [
   ...controlPlanePrograms,
   'registry',
+  'registry-ipv6',
   'local-volumes',
   ...restrictedDaemons,
   ...argocdPrograms,
@@ -103,7 +104,7 @@ export function neededBuilds(
 /**
  * Starts or repairs the local cluster. If its etcd is still running, the cluster keeps its objects, and all injected
  * faults and the restricted profile are undone. Otherwise it is recreated, because its etcd does not fsync and the data
- * may be corrupt after a crash. A cluster that runs a different Kubernetes version than requested is also recreated.
+ * may be corrupt after a crash. A cluster that runs another Kubernetes version or IP family than requested is also recreated.
  */
 export async function up(options: UpOptions = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
@@ -120,7 +121,7 @@ export async function up(options: UpOptions = {}): Promise<void> {
   await withLock(lockFile, progress, async () => {
     const record = await readRecord();
     // An interrupted start can leave any component incomplete, so the cluster is recreated.
-    const complete = record?.applied.includes('base') === true;
+    const complete = record?.applied.includes('base') === true && (record.isIPv6 === true) === isIPv6;
     if (complete && record.kubernetes === kubernetes && (await findDaemon(daemon('etcd'))) !== undefined) {
       await repair(record, { system, members, extra, addons, etcdVersions, progress });
     } else {
@@ -153,7 +154,7 @@ async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   await mkdir(stateDirectory, { recursive: true, mode: 0o755 });
   for (const module of ['br_netfilter', 'overlay']) await succeeds(['modprobe', module]);
   const [before] = await Promise.all([createBridge(), createPki()]);
-  await writeRecord({ before, applied: [], etcdVersions: [], kubernetes });
+  await writeRecord({ before, applied: [], etcdVersions: [], kubernetes, isIPv6 });
   step('certificates and network');
 
   const controlPlane = startControlPlane().then(() => step('control plane'));
@@ -169,7 +170,7 @@ async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   ).then(() => step('nodes and their images'));
   const base = controlPlane.then(() => applyBase()).then(() => step('DNS, volumes, registry and Crossplane applied'));
   await allSettledOrFirstError([controlPlane, nodes, base]);
-  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions, kubernetes });
+  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions, kubernetes, isIPv6 });
 }
 
 async function repair(record: ClusterRecord, parts: Parts): Promise<void> {

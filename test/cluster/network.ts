@@ -2,8 +2,11 @@ import { run, succeeds } from '../../scripts/lib/command.ts';
 import {
   bridge,
   hostAddress,
+  hostIP,
+  isIPv6,
   type NodeName,
   nodeAddress,
+  nodeIP,
   nodeNames,
   podSubnet,
   serviceNetwork,
@@ -31,6 +34,7 @@ export async function createBridge(): Promise<{ forwarding: string }> {
   if (!(await bridgeExists())) {
     await run(['ip', 'link', 'add', bridge, 'type', 'bridge']);
     await run(['ip', 'addr', 'add', `${hostAddress}/24`, 'dev', bridge]);
+    if (isIPv6) await run(['ip', 'addr', 'add', `${hostIP}/64`, 'dev', bridge, 'nodad']);
     await run(['ip', 'link', 'set', bridge, 'up']);
   }
   await run(['sysctl', '-qw', 'net.ipv4.ip_forward=1']);
@@ -73,12 +77,11 @@ export async function plugIn(node: NodeName, member: number): Promise<void> {
     `addr add ${nodeAddress(node)}/24 dev eth0`,
     'link set eth0 up',
     `route add default via ${hostAddress}`,
-    ...nodeNames
-      .filter((other) => other !== node)
-      .map((other) => `route add ${podSubnet(other)} via ${nodeAddress(other)}`),
+    ...(isIPv6 ? [`addr add ${nodeIP(node)}/64 dev eth0 nodad`, `route add ::/0 via ${hostIP}`] : []),
+    ...nodeNames.filter((other) => other !== node).map((other) => `route add ${podSubnet(other)} via ${nodeIP(other)}`),
   ];
   await run([...inside, 'ip', '-batch', '-'], { input: `${commands.join('\n')}\n` });
-  await run(['ip', 'route', 'replace', podSubnet(node), 'via', nodeAddress(node)]);
+  await run(['ip', 'route', 'replace', podSubnet(node), 'via', nodeIP(node)]);
 }
 
 /** Disconnects a node from the whole network, including the API server. */
@@ -96,7 +99,7 @@ export async function isPlugged(node: NodeName): Promise<boolean> {
 }
 
 function dropsFrom(other: NodeName): string[][] {
-  return [nodeAddress(other), podSubnet(other)].map((source) => ['PREROUTING', '-s', source, '-j', 'DROP']);
+  return [nodeIP(other), podSubnet(other)].map((source) => ['PREROUTING', '-s', source, '-j', 'DROP']);
 }
 
 /** Two nodes. `member` is a process in the node's network namespace, where the rules are created. */
@@ -132,5 +135,5 @@ async function dropAt(member: number, other: NodeName): Promise<void> {
 /** The command for the raw table, which precedes connection tracking, so its rules also affect open connections. */
 function rawTable(member: number): string[] {
   // Also enter the node's mount namespace, because iptables locks a file in /run, and each node has its own /run.
-  return ['nsenter', '-t', String(member), '-n', '-m', 'iptables', '-w', '-t', 'raw'];
+  return ['nsenter', '-t', String(member), '-n', '-m', isIPv6 ? 'ip6tables' : 'iptables', '-w', '-t', 'raw'];
 }

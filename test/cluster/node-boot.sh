@@ -41,6 +41,9 @@ mkdir -p "$(dirname "$resolved")"
 mount --bind "$resolv_conf" "$resolved"
 
 echo 1 >/proc/sys/net/ipv4/ip_forward
+[ ! -e /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
 # Packets between two Pods of one node cross only its own bridge. Without this setting, Services would not work between them.
-[ ! -e /proc/sys/net/bridge/bridge-nf-call-iptables ] || echo 1 >/proc/sys/net/bridge/bridge-nf-call-iptables
+for setting in /proc/sys/net/bridge/bridge-nf-call-ip*tables; do
+  [ ! -e "$setting" ] || echo 1 >"$setting"
+done
 exec "$wait_program"

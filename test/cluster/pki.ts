@@ -1,7 +1,16 @@
 import { access, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { urlHost } from '../../api/hosts.ts';
 import { run } from '../../scripts/lib/command.ts';
-import { adminKubeconfig, apiServerPort, configDirectory, hostAddress, nodeNames, pkiDirectory } from './layout.ts';
+import {
+  adminKubeconfig,
+  apiServerPort,
+  configDirectory,
+  hostIP,
+  nodeNames,
+  pkiDirectory,
+  serviceAddress,
+} from './layout.ts';
 
 type Identity = { readonly file: string; readonly subject: string; readonly names?: readonly string[] };
 
@@ -10,9 +19,9 @@ const identities: readonly Identity[] = [
     file: 'apiserver',
     subject: '/CN=kube-apiserver',
     names: [
-      `IP:${hostAddress}`,
+      `IP:${hostIP}`,
       'IP:127.0.0.1',
-      'IP:10.96.0.1',
+      `IP:${serviceAddress(1)}`,
       'DNS:localhost',
       'DNS:kubernetes',
       'DNS:kubernetes.default',
@@ -115,7 +124,7 @@ async function kubeconfig(identity: string, authority: Buffer): Promise<unknown>
       {
         name,
         cluster: {
-          server: `https://${hostAddress}:${apiServerPort}`,
+          server: `https://${urlHost(hostIP)}:${apiServerPort}`,
           'certificate-authority-data': authority.toString('base64'),
         },
       },

@@ -14,6 +14,7 @@ export type ClusterRecord = {
   readonly etcdVersions: readonly string[];
   /** The version of the control plane and the nodes. */
   readonly kubernetes: string;
+  readonly isIPv6?: boolean;
 };
 
 const recordFile = join(stateDirectory, 'record.json');

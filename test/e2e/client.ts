@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import { urlHost } from '../../api/hosts.ts';
 import { clientServiceName, PORTS } from '../../api/names.ts';
 import { VERSION } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
@@ -119,7 +120,7 @@ export const read = async (
 
 /** The response to a watch that resumes from `revision`, as an informer does after losing its connection. */
 export const watchFrom = async (pod: { ip: string }, revision: bigint): Promise<string> => {
-  const response = await fetch(`http://${pod.ip}:${PORTS.client}/v3/watch`, {
+  const response = await fetch(`http://${urlHost(pod.ip)}:${PORTS.client}/v3/watch`, {
     method: 'POST',
     body: JSON.stringify({ create_request: { key: toBase64('written/0'), start_revision: String(revision) } }),
     signal: AbortSignal.timeout(10_000),

@@ -1,8 +1,10 @@
 /** Queries each member for its cluster ID and member list. The members form one cluster only if all responses agree. */
+
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import { urlHost } from '../../api/hosts.ts';
 import { PORTS } from '../../api/names.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
@@ -21,7 +23,7 @@ export const callGateway = async <T>(
   deadlineMs = DEADLINE_MS,
 ): Promise<T> => {
   if (!ns.cluster.local) return callThroughApiServer<T>(ns, pod.name, path, body, deadlineMs);
-  const response = await fetch(`http://${pod.ip}:${PORTS.client}${path}`, {
+  const response = await fetch(`http://${urlHost(pod.ip)}:${PORTS.client}${path}`, {
     method: 'POST',
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(deadlineMs),

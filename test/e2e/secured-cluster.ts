@@ -2,9 +2,11 @@
  * Clusters with mutual client TLS, peer TLS and authentication, using certificates from Secrets. The test logs in as
  * root with a certificate for a different name, so this process needs direct access to the Pods.
  */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { urlHost } from '../../api/hosts.ts';
 import { PORTS, peerHost } from '../../api/names.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
@@ -105,7 +107,7 @@ export const securedCluster = (ns: TestNamespace, name: string, waitOptions: Wai
   const once: SecuredCluster['asRoot'] = async (password, call, given) => {
     const pod = given ?? (await readyPod());
     const client = createMemberClient({
-      url: `https://${pod.ip}:${PORTS.client}`,
+      url: `https://${urlHost(pod.ip)}:${PORTS.client}`,
       tls: {
         ca: Buffer.from(clients.certificate),
         certificate: Buffer.from(clientCertificate.certificate),

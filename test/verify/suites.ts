@@ -21,4 +21,13 @@ export const listSuites = (): readonly Suite[] => [
   { name: 'gitops', commands: [['test/cluster/cli.ts', 'install'], ['test/gitops/cli.ts']] },
   ...findFiles(longSuites.acceptance).map((file) => acceptance(basename(file, '.test.ts'))),
   { ...acceptance('install'), name: 'install-oldest', env: { ETCD_OPERATOR_KUBERNETES: oldestKubernetes } },
+  {
+    name: 'restricted-ipv6',
+    commands: [
+      ['test/cluster/cli.ts', 'up', '--with', 's3'],
+      ['test/cluster/cli.ts', 'install'],
+      ['--test', 'test/e2e/restricted/lifecycle.test.ts'],
+    ],
+    env: { ETCD_OPERATOR_IPV6: '1' },
+  },
 ];

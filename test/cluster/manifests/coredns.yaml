@@ -35,6 +35,14 @@ data:
             disable denial cluster.local
         }
     }
+    registry.localhost:53 {
+        template IN AAAA {
+            answer "registry.localhost 30 IN AAAA $(hostIPv6)"
+        }
+        template ANY ANY {
+            rcode NOERROR
+        }
+    }
     .:53 {
         errors
         template ANY ANY {
@@ -83,7 +91,7 @@ metadata:
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 spec:
-  clusterIP: $(address)
+  clusterIP: '$(address)'
   selector: {k8s-app: kube-dns}
   ports:
     - {name: dns, port: 53, protocol: UDP}

@@ -85,7 +85,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: dns-cache, namespace: kube-system}
 spec:
-  clusterIP: $(dnsCacheAddress)
+  clusterIP: '$(dnsCacheAddress)'
   selector: {k8s-app: dns-cache}
   ports:
     - {name: dns, port: 53, protocol: UDP}

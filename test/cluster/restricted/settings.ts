@@ -1,6 +1,6 @@
 /** The values that the parts of the restricted profile and its test share. */
 import type { Affinity, Toleration } from 'kubernetes-types/core/v1.js';
-import { hostAddress, type NodeName } from '../layout.ts';
+import { hostAddress, type NodeName, serviceAddress } from '../layout.ts';
 
 /** The namespace that the profile creates and restricts. */
 export const restrictedNamespace = 'restricted';
@@ -11,7 +11,7 @@ export const idRange = { first: 1_000_680_000, last: 1_000_689_999 } as const;
 /** The kubelet sorts container statuses by name, so this one precedes all of the operator's. */
 export const sidecarName = 'a-mesh-proxy';
 
-export const dnsCacheAddress = '10.96.0.53';
+export const dnsCacheAddress = serviceAddress(53);
 export const webhookPort = 9443;
 
 export const privateRegistry = `${hostAddress}:5001`;

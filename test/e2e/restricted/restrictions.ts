@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
-import { dnsAddress } from '../../cluster/layout.ts';
+import { dnsAddress, isIPv6 } from '../../cluster/layout.ts';
 import { operatorPods } from '../../cluster/restricted/operator.ts';
 import { compliantPod } from '../../cluster/restricted/profile.ts';
 import { idRange, poolNodes, sidecarName } from '../../cluster/restricted/settings.ts';
@@ -107,7 +107,7 @@ export const checkRestrictions = async (ns: TestNamespace, t: TestContext): Prom
       async () => {
         const name = `late-${attempt++}`;
         const lookUp = (server = ''): Promise<string> =>
-          exec(`nslookup -type=a ${name}.${ns.namespace}.svc.cluster.local ${server} || true`);
+          exec(`nslookup -type=${isIPv6 ? 'aaaa' : 'a'} ${name}.${ns.namespace}.svc.cluster.local ${server} || true`);
         assert.match(await lookUp(), /NXDOMAIN/);
         await ns.kubectl(['create', 'service', 'clusterip', name, '--tcp=80']);
         await eventually('CoreDNS resolves the name', async () => assert.match(await lookUp(dnsAddress), /^Name:/m));
