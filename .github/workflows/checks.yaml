@@ -26,10 +26,12 @@ jobs:
     permissions:
       contents: write
       packages: write
+      # For keyless signing.
+      id-token: write
     env:
       GH_TOKEN: ${{ github.token }}
       PREFIX: ghcr.io/${{ github.repository_owner }}
-      DOWNLOADS: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
+      IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
       - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
@@ -38,6 +40,8 @@ jobs:
           merge-multiple: true
           path: build/verify
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring skopeo
-      - run: skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-      - run: npm run release -- --tag "$GITHUB_REF_NAME" --prefix "$PREFIX" --downloads "$DOWNLOADS" --push
-      - run: gh release create "$GITHUB_REF_NAME" --notes-file dist/RELEASE_NOTES.md dist/*
+      - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
+      # Both skopeo and cosign read Docker's credentials.
+      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+      - run: npm run release -- --tag "$GITHUB_REF_NAME" --prefix "${PREFIX,,}" --push --sign
+      - run: gh release create "$GITHUB_REF_NAME" --prerelease="$IS_PRERELEASE" --notes-file dist/RELEASE_NOTES.md dist/*

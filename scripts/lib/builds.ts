@@ -134,6 +134,13 @@ export const builds = {
     published: [{ url: minioFile, sha256: `${minioFile}.sha256sum`, listedAs: `minio.${minioTag}`, holds: 'minio' }],
     conda: ['minio-server'],
   },
+  cosign: {
+    name: 'cosign',
+    version: versions.cosign,
+    graph: { name: 'cosign', modules: [`github.com/sigstore/cosign/v3@v${versions.cosign}`] },
+    programs: { cosign: 'github.com/sigstore/cosign/v3/cmd/cosign' },
+    conda: ['cosign'],
+  },
   fakeGcs: {
     name: 'fake-gcs-server',
     version: versions.fakeGcs,

@@ -18,6 +18,7 @@ export const versions = {
   /** Emulators of Azure Blob Storage and Google Cloud Storage. */
   azurite: '3.35.0',
   fakeGcs: '1.56.1',
+  cosign: '3.0.4',
   argocd: '3.6.1',
   /** `github.com/fluxcd/pkg/runtime`, which Flux uses to evaluate object health. Later versions need a newer Go. */
   fluxRuntime: '0.117.0',

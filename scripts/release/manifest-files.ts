@@ -31,17 +31,19 @@ async function chartArchive(prefix: string, digests: Digests): Promise<Buffer> {
 }
 
 /**
- * Returns the chart and the kubectl manifests, by file name.
+ * Returns the chart, the installer and the kubectl manifests, by file name.
  * @param prefix registry and path of the images
  */
 export async function manifestFiles(prefix: string, digests: Digests): Promise<ReadonlyMap<string, Buffer>> {
   const kubectl = await findOrBuild('kubectl', builds.kubernetes);
   const manifests = await run([kubectl, 'kustomize', join(root, 'deploy')]);
   const chart = await chartArchive(prefix, digests);
+  const installer = await readFile(join(root, 'deploy/install.sh'), 'utf8');
   return new Map([
     [`etcd-operator-${release.slice(1)}.tgz`, chart],
     [chartArtifactFile, await chartArtifact(chart)],
     ['install.yaml', Buffer.from(withDigests(manifests, digests).replaceAll(`${imagePrefix}/`, `${prefix}/`))],
+    ['install.sh', Buffer.from(installer.replaceAll(`${imagePrefix}/`, `${prefix}/`))],
     // A separate file, because it can be applied only after the CRDs in install.yaml are established.
     ['baseline.yaml', await readFile(join(root, 'deploy/policy/baseline.yaml'))],
   ]);

@@ -4,10 +4,12 @@ import manifest from '../../package.json' with { type: 'json' };
 /** Registry of the released images and packages. To use another one, set kustomize's `images:` or the build's `--prefix`. */
 export const imagePrefix = 'ghcr.io/etcd-operator';
 
-/** The project's URL, which also hosts the release files. */
-export const project = 'https://github.com/etcd-operator/etcd-operator';
+const { GITHUB_SERVER_URL = 'https://github.com', GITHUB_REPOSITORY = 'etcd-operator/etcd-operator' } = process.env;
 
-/** Tag of this release. Other builds add a digest of their content: `v0.1.0-3f2a91c04b7d`. */
+/** The project's URL, which also hosts the release files. In a workflow, it is the repository that runs it. */
+export const project = `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}`;
+
+/** Tag of this release. Other builds add a digest of their content: `v1.0.0-rc.1-3f2a91c04b7d`. */
 export const release = `v${manifest.version}`;
 
 export const runtimeName = 'etcd-operator-runtime';

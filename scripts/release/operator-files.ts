@@ -1,4 +1,5 @@
 /** The release files that install the operator: images, packages, chart and manifests. */
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { binaryPath, builds, ensureBuilds } from '../lib/builds.ts';
 import { run } from '../lib/command.ts';
@@ -53,22 +54,25 @@ export async function operatorFiles(
   return files.set('install-configuration.yaml', Buffer.from(await configurationManifests(source, digest)));
 }
 
-const push = (archive: string, reference: string, flags: readonly string[]): Promise<string> =>
-  run(['skopeo', 'copy', '--all', '--preserve-digests', ...flags, `oci-archive:${archive}`, `docker://${reference}`], {
-    timeoutMs: 1_200_000,
-  });
+/** Returns the reference by digest. */
+async function push(archive: string, name: string, tag: string, flags: readonly string[]): Promise<string> {
+  const source = `oci-archive:${archive}`;
+  const copy = ['skopeo', 'copy', '--all', '--preserve-digests', ...flags, source, `docker://${name}:${tag}`];
+  await run(copy, { timeoutMs: 1_200_000 });
+  return `${name}@sha256:${hash('sha256', await run(['skopeo', 'inspect', '--raw', source]))}`;
+}
 
 /** Pushes the chart from a release directory. Helm expects the chart's version as the tag, without a `v`. */
-export async function pushChart(directory: string, prefix: string, ...flags: readonly string[]): Promise<void> {
-  await push(join(directory, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
-}
+export const pushChart = (directory: string, prefix: string, ...flags: readonly string[]): Promise<string> =>
+  push(join(directory, chartArtifactFile), `${prefix}/etcd-operator`, release.slice(1), flags);
 
 /**
  * Pushes the images from a release directory, and then the chart that refers to them. `flags` are for `skopeo copy`.
+ * @returns their references by digest
  */
-export async function pushImages(directory: string, prefix: string, ...flags: readonly string[]): Promise<void> {
-  for (const name of [runtimeName, functionName, configurationName]) {
-    await push(join(directory, imageFile(name)), `${prefix}/${name}:${release}`, flags);
-  }
-  await pushChart(directory, prefix, ...flags);
+export async function pushImages(directory: string, prefix: string, ...flags: readonly string[]): Promise<string[]> {
+  const pushed: string[] = [];
+  for (const name of [runtimeName, functionName, configurationName])
+    pushed.push(await push(join(directory, imageFile(name)), `${prefix}/${name}`, release, flags));
+  return [...pushed, await pushChart(directory, prefix, ...flags)];
 }

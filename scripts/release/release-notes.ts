@@ -8,7 +8,7 @@ export function releaseNotes(changelog: string): string {
       .slice(1)
       .map((section) => {
         const [heading = ''] = section.split('\n', 1);
-        return [/[\w.]+/.exec(heading)?.[0], section.slice(heading.length).trim()];
+        return [/[\w.-]+/.exec(heading)?.[0], section.slice(heading.length).trim()];
       }),
   );
   const notes = sections.get(release.slice(1)) ?? sections.get('Unreleased');

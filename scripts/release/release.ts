@@ -15,6 +15,7 @@ import { operatorFiles, pushImages } from './operator-files.ts';
 import { architectures, pinnedNodeSystem } from './pinned-node-files.ts';
 import { archiveFor, archiveName, krewManifest, npmPackage, systems } from './plugin-files.ts';
 import { releaseNotes } from './release-notes.ts';
+import { PROVENANCE_FILE, provenance, signRelease } from './sign.ts';
 
 const version = release.slice(1);
 const directory = join(root, 'dist');
@@ -39,7 +40,7 @@ async function writePlugin(downloads: string): Promise<void> {
   await write('kubectl-etcd-krew.yaml', krewManifest(archives, downloads));
 }
 
-const { prefix, downloads, push, tag, unverified } = new Command('release')
+const { prefix, downloads, push, sign, tag, unverified } = new Command('release')
   .description('Writes all files of a release into dist/.')
   .option('--prefix <registry/path>', 'registry and path from which clusters pull the images', imagePrefix)
   .option(
@@ -49,13 +50,15 @@ const { prefix, downloads, push, tag, unverified } = new Command('release')
   )
   .option('--tag <tag>', 'the Git tag of this commit, which must match the version in package.json')
   .option('--push', 'push the images and the chart to --prefix with skopeo, which must be installed and logged in')
+  .option('--sign [key]', 'with --push: sign with cosign, using this key or else the identity of the CI job')
   .option('--unverified', 'build even though npm run verify has not passed on this commit')
   .parse()
-  .opts<{ prefix: string; downloads: string; push?: true; tag?: string; unverified?: true }>();
+  .opts<{ prefix: string; downloads: string; push?: true; sign?: string | true; tag?: string; unverified?: true }>();
 
 if (tag !== undefined && tag !== release) {
   throw new Error(`the tag is ${tag}, and package.json has version ${version}: correct one of them`);
 }
+if (sign !== undefined && !push) throw new Error('--sign needs --push, because signatures are stored in the registry');
 if (!unverified) {
   const { status } = spawnSync(process.execPath, [join(root, 'test/verify/cli.ts'), '--status'], { stdio: 'inherit' });
   if (status !== 0) {
@@ -74,9 +77,14 @@ await rm(scratch, { recursive: true });
 await writePlugin(downloads);
 await write(`etcd-operator-${version}.cdx.json`, await billOfMaterials());
 await write('RELEASE_NOTES.md', releaseNotes(await readFile(join(root, 'CHANGELOG.md'), 'utf8')));
+await write(PROVENANCE_FILE, await provenance(prefix));
 await writeFile(join(directory, 'SHA256SUMS'), sums.join(''));
 
 if (push) {
-  await pushImages(directory, prefix);
+  const references = await pushImages(directory, prefix);
   console.log(`pushed the images and the chart to ${prefix}`);
+  if (sign !== undefined) {
+    await signRelease(directory, references, sign === true ? undefined : sign);
+    console.log('signed them, and dist/SHA256SUMS');
+  }
 }

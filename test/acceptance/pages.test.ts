@@ -118,13 +118,14 @@ test(
     await using reader = await createDocsRunner(ns);
     const registry = `${cluster.registry}/quickstart`;
     const how = { cwd: root, names: { REGISTRY: registry } };
-    const [check] = await readShellBlocks('getting-started/quickstart.md', 'Check the cluster');
-    t.diagnostic(
-      await reader.run(`HOME='${reader.directory}' PATH='${dirname(process.execPath)}':$PATH\n${check}`, how),
-    );
     const [install] = await readShellBlocks('getting-started/quickstart.md', 'Install the operator');
     // Use a dry run, because the other tests need the installed operator.
-    const printed = await reader.run(`helm() { command helm "$@" --dry-run=server; }\n${install}`, how);
-    assert.ok(printed.includes(`package: ${registry}/function-etcd`));
+    const dryRun = install.replace('--registry REGISTRY', '$& --dry-run=server');
+    const printed = await reader.run(
+      `HOME='${reader.directory}' PATH='${dirname(process.execPath)}':$PATH\n${dryRun}`,
+      how,
+    );
+    t.diagnostic(printed);
+    assert.match(printed, /The etcd operator is ready.*The operator is installed correctly/s);
   }),
 );
