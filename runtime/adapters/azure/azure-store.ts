@@ -1,4 +1,5 @@
 /** Stores snapshots as block blobs in a container of Azure Blob Storage. */
+import { storeURI } from '../../../api/backup/stores.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import {
@@ -132,7 +133,7 @@ export const createAzureStore = (to: AzureDestination, options: ClientOptions = 
   };
 
   return {
-    uri: (key) => `az://${to.container}/${key}`,
+    uri: (key) => `${storeURI('azure', to.container)}/${key}`,
     find,
     put: (key, body, { owner, expectedBytes }, call) =>
       putOwned(

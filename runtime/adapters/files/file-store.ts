@@ -2,11 +2,13 @@
  * Stores snapshots as files on a mounted volume. A file is renamed to its final name only after fsync, so a crash
  * cannot leave a partial file that looks complete.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
+import { storeURI } from '../../../api/backup/stores.ts';
 import {
   type SnapshotStore,
   type StoreCall,
@@ -202,7 +204,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     });
 
   return {
-    uri: (key) => `pvc://${name}/${key}`,
+    uri: (key) => `${storeURI('pvc', name)}/${key}`,
     find,
     put: (key, body, { owner }, call) =>
       withStoreErrors(`store ${key}`, async () => {

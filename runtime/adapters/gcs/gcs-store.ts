@@ -1,5 +1,5 @@
 /** Stores snapshots in a bucket of Google Cloud Storage. */
-import { GCS_ENDPOINT } from '../../../api/backup/stores.ts';
+import { GCS_ENDPOINT, storeURI } from '../../../api/backup/stores.ts';
 import { type SnapshotStore, type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import {
   type Client,
@@ -98,7 +98,7 @@ export const createGcsStore = (to: GcsDestination, options: ClientOptions = {}):
   };
 
   return {
-    uri: (key) => `gs://${to.bucket}/${key}`,
+    uri: (key) => `${storeURI('gcs', to.bucket)}/${key}`,
     find,
     read,
     put: (key, body, { owner, expectedBytes }, call) =>

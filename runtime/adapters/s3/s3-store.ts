@@ -1,6 +1,7 @@
 /** Stores snapshots in an S3 bucket, allowing for the differences between S3 implementations. */
 
 import { DeleteObjectCommand, HeadObjectCommand, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
+import { storeURI } from '../../../api/backup/stores.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { IDLE_TIMEOUT_MS } from '../http-store/agents.ts';
@@ -133,7 +134,7 @@ export const createS3Store = (
   };
 
   return {
-    uri: (key) => `s3://${Bucket}/${key}`,
+    uri: (key) => `${storeURI('s3', Bucket)}/${key}`,
     find,
     put: async (key, body, { owner, expectedBytes }, call) => {
       const stored = await find(key, call);
