@@ -296,7 +296,31 @@ spec:
                     operator creates an EtcdSnapshotSchedule of the same name from these fields.
                   required: [destination]
                   x-kubernetes-validations:
-                    - rule: '!has(self.second) || !has(self.destination) || dyn(self.second.destination) != dyn(self.destination)'
+                    # Field by field, because comparing objects or optionals exceeds the cost budget of Kubernetes 1.30.
+                    - rule: >-
+                        !has(self.second) || !has(self.destination) || !(
+                        has(self.destination.s3) && has(self.second.destination.s3) &&
+                        self.destination.s3.bucket == self.second.destination.s3.bucket &&
+                        (has(self.destination.s3.endpoint) ? self.destination.s3.endpoint : '') ==
+                        (has(self.second.destination.s3.endpoint) ? self.second.destination.s3.endpoint : '') &&
+                        (has(self.destination.s3.key) ? self.destination.s3.key : '') ==
+                        (has(self.second.destination.s3.key) ? self.second.destination.s3.key : '') ||
+                        has(self.destination.azure) && has(self.second.destination.azure) &&
+                        self.destination.azure.container == self.second.destination.azure.container &&
+                        (has(self.destination.azure.endpoint) ? self.destination.azure.endpoint : '') ==
+                        (has(self.second.destination.azure.endpoint) ? self.second.destination.azure.endpoint : '') &&
+                        (has(self.destination.azure.key) ? self.destination.azure.key : '') ==
+                        (has(self.second.destination.azure.key) ? self.second.destination.azure.key : '') ||
+                        has(self.destination.gcs) && has(self.second.destination.gcs) &&
+                        self.destination.gcs.bucket == self.second.destination.gcs.bucket &&
+                        (has(self.destination.gcs.endpoint) ? self.destination.gcs.endpoint : '') ==
+                        (has(self.second.destination.gcs.endpoint) ? self.second.destination.gcs.endpoint : '') &&
+                        (has(self.destination.gcs.key) ? self.destination.gcs.key : '') ==
+                        (has(self.second.destination.gcs.key) ? self.second.destination.gcs.key : '') ||
+                        has(self.destination.pvc) && has(self.second.destination.pvc) &&
+                        self.destination.pvc.claimName == self.second.destination.pvc.claimName &&
+                        (has(self.destination.pvc.subPath) ? self.destination.pvc.subPath : '') ==
+                        (has(self.second.destination.pvc.subPath) ? self.second.destination.pvc.subPath : ''))
                       fieldPath: .second.destination
                       message: spec.backup.second.destination equals spec.backup.destination; name another store
                   properties:

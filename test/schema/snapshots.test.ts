@@ -272,6 +272,16 @@ describe('an EtcdCluster with a restore or a backup', () => {
     );
   });
 
+  it('rejects a second store that is the first one', async () => {
+    const both = (destination: object, other: object) =>
+      create('EtcdCluster', { ...version, backup: { destination, second: { destination: other } } });
+    assertRejected(await both({ s3 }, { s3 }), /name another store/);
+    assertRejected(await both({ pvc }, { pvc }), /name another store/);
+    assertAccepted(await both({ s3 }, { s3: { ...s3, bucket: 'another' } }));
+    assertAccepted(await both({ pvc }, { pvc: { ...pvc, subPath: 'copies' } }));
+    assertAccepted(await both({ s3 }, { pvc }));
+  });
+
   it('can enable backups later', async () => {
     assertAccepted(await change('EtcdCluster', version, { backup: { schedule: '0 3 * * *', destination: { s3 } } }));
   });

@@ -251,12 +251,12 @@ export const invalidTlsSpecs: [string, Spec, string, string][] = [
     `${EXTERNAL}.loadBalancerSourceRanges[0]`,
     'has an invalid range',
   ],
-  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client, or disable auth'],
+  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client or tls.managed, or disable auth'],
   [
     'auth with only peer TLS',
     { auth, tls: { peer: { secretRef: { name: 'peer' } } } },
     'spec.auth.enabled',
-    'add tls.client, or disable auth',
+    'add tls.client or tls.managed, or disable auth',
   ],
   [
     'both a root password and rootWithoutPassword',
