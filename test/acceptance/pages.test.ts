@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { connect } from '../cluster/cluster.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
@@ -121,10 +122,9 @@ test(
     const [install] = await readShellBlocks('getting-started/quickstart.md', 'Install the operator');
     // Use a dry run, because the other tests need the installed operator.
     const dryRun = install.replace('--registry REGISTRY', '$& --dry-run=server');
-    const printed = await reader.run(
-      `HOME='${reader.directory}' PATH='${dirname(process.execPath)}':$PATH\n${dryRun}`,
-      how,
-    );
+    // The plugin is installed below HOME. The cache stays where it is, or the build would fetch its tools again.
+    const variables = `HOME='${reader.directory}' ETCD_OPERATOR_CACHE='${dirname(cacheDirectory())}'`;
+    const printed = await reader.run(`export ${variables} PATH='${dirname(process.execPath)}':$PATH\n${dryRun}`, how);
     t.diagnostic(printed);
     assert.match(printed, /The etcd operator is ready.*The operator is installed correctly/s);
   }),
