@@ -194,11 +194,12 @@ const findRejection = (
 const describeViolations = (policy: string | undefined, problems: readonly string[]): string[] =>
   problems.length === 0 ? [] : [`EtcdPolicy ${policy} does not allow: ${problems.join('; ')}`];
 
-const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec): string[] =>
-  required.filter(
-    (field) =>
-      field.split('.').reduce((value: unknown, key) => asRecord(value)[key], withManagedTls('', spec)) === undefined,
+const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec): string[] => {
+  const expanded = withManagedTls('', spec);
+  return required.filter(
+    (field) => field.split('.').reduce((value: unknown, key) => asRecord(value)[key], expanded) === undefined,
   );
+};
 
 /** The result when no policy exists: nothing is rejected, and the cluster keeps its values from earlier policies. */
 const withoutPolicies = ({ claim: cluster, accepted, unbootstrapped }: PolicyInput): PolicyDecision => {

@@ -4,6 +4,7 @@
  */
 
 import { API_VERSION } from '../../../api/names.ts';
+import { isDefaultClass } from '../../../api/util/default-class.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { RUNTIME, RUNTIME_PODS, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { runtimeProblem } from '../../advice/explain.ts';
@@ -117,7 +118,6 @@ const crossplaneChecks = (
   ];
 };
 
-const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 const CHOOSE_CLASS = 'in spec.storage.storageClassName of each EtcdCluster, or in the defaults of an EtcdPolicy';
 
 const checkBindingMode = (name: string, mode: string | undefined, zones: number | undefined): CheckOutcome => {
@@ -131,7 +131,7 @@ const checkBindingMode = (name: string, mode: string | undefined, zones: number 
 };
 
 const storageChecks = ({ storageClasses, zones }: ObservedPrerequisites): Check[] => {
-  const main = ifKnown(storageClasses)?.find(({ metadata }) => metadata?.annotations?.[DEFAULT_CLASS] === 'true');
+  const main = ifKnown(storageClasses)?.find(isDefaultClass);
   const name = main?.metadata?.name ?? '';
   const chosen = check('default class', storageClasses, (all) => {
     if (all.length === 0) {

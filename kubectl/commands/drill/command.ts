@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { addressOf } from '../../../api/backup/stores.ts';
 import { DRILL_PREFIX } from '../../../api/drill.ts';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import { isDefaultClass } from '../../../api/util/default-class.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import release from '../../../package.json' with { type: 'json' };
 import { isKubeError, resources } from '../../../runtime/ports/kube.ts';
@@ -72,8 +73,8 @@ const readSecrets = ({ kube, namespace }: Connection, spec: EtcdClusterSpec) =>
 const readPlatform = async ({ kube, read }: Connection, spec: EtcdClusterSpec): Promise<DrillReport['platform']> => {
   const classes = ifKnown(await tryRead('', '', kube.list(resources.storageclasses)))?.items;
   const wanted = spec.storage?.storageClassName;
-  const storageClass = classes?.find(({ metadata: { name, annotations } }) =>
-    wanted === undefined ? annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true' : name === wanted,
+  const storageClass = classes?.find((one) =>
+    wanted === undefined ? isDefaultClass(one) : one.metadata.name === wanted,
   );
   return {
     plugin: `v${release.version}`,

@@ -10,6 +10,7 @@ import type { StorageClass } from 'kubernetes-types/storage/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { foldResources, helperResources, proofEtcdResources } from '../../../api/helper-resources.ts';
 import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import { isDefaultClass } from '../../../api/util/default-class.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
 import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
@@ -107,9 +108,6 @@ export const etcdImage = (member: EtcdMemberSpec | undefined, version: string): 
   const tag = `:v${member?.version}`;
   return image.endsWith(tag) ? `${image.slice(0, -tag.length)}:v${version}` : image;
 };
-
-const isDefaultClass = ({ metadata }: StorageClass): boolean =>
-  metadata?.annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true';
 
 /**
  * Whether the volume would outlive the Pod with the decrypted data on it. Without a StorageClass object, the members'
