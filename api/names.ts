@@ -82,7 +82,20 @@ export const SEED_ROLE = 'seed';
 /** Role of a Pod that exists only so that the scheduler picks a node for the next member's volume. */
 export const PLACEHOLDER_ROLE = 'placeholder';
 
+/** Annotations with which the user requests something once for an EtcdMember. The controller removes them. */
+const MEMBER_REQUEST_ANNOTATIONS = {
+  /** Allows one more repair, or one start despite rejected data. */
+  retry: `${GROUP}/retry`,
+  /** Transfers leadership to the member once that is safe. */
+  lead: `${GROUP}/lead`,
+} as const;
+
+export type MemberRequest = keyof typeof MEMBER_REQUEST_ANNOTATIONS;
+
+export const MEMBER_REQUESTS = Object.keys(MEMBER_REQUEST_ANNOTATIONS) as readonly MemberRequest[];
+
 export const ANNOTATIONS = {
+  ...MEMBER_REQUEST_ANNOTATIONS,
   /** On a Pod: etcd's configuration file, projected into the container by the downward API. */
   config: `${GROUP}/config`,
   /**
@@ -144,13 +157,6 @@ export const ANNOTATIONS = {
   resizeRequestedAt: `${GROUP}/resize-requested-at`,
   /** On a volume: the etcd member ID in hex. */
   memberID: `${GROUP}/member-id`,
-  /**
-   * Set by the user on an EtcdMember to allow one more repair, or one start despite rejected data. The controller
-   * removes it.
-   */
-  retry: `${GROUP}/retry`,
-  /** Set by the user on an EtcdMember to transfer leadership to it once that is safe. The controller removes it. */
-  lead: `${GROUP}/lead`,
   /**
    * On an EtcdMember and the external Service: a hash of the rendered spec, from which the function detects whether
    * Crossplane has applied the latest change.

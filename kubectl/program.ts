@@ -1,6 +1,7 @@
 /** The command table, the global flags and argument parsing. */
 
 import { CommanderError, Option, Command as Parser } from 'commander';
+import type { MemberRequest } from '../api/names.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import type { Command, CommandArgs, Output } from './cli/command.ts';
 import { parseDuration } from './cli/duration.ts';
@@ -45,8 +46,7 @@ export const COMMANDS: readonly Command[] = [
   restore,
   history,
   replace,
-  retry,
-  lead,
+  ...Object.values({ retry, lead } satisfies Record<MemberRequest, Command>),
   defrag,
   space,
   timeline,

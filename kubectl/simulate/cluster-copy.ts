@@ -184,7 +184,7 @@ export const memberFrom = (
   controllerUID: clusterUID,
   hasFinalizer: true,
   firstClusterUID: clusterUID,
-  retry: false,
+  requests: [],
   recordedPod: status.incarnation === undefined ? undefined : incarnationName(metadata.name ?? '', status.incarnation),
   spec,
   status,

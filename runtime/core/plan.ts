@@ -7,6 +7,7 @@
  * users see them in `status.decision.rule`.
  */
 
+import type { MemberRequest } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { waitForPreviousVolumes } from './bootstrap/previous-volumes.ts';
@@ -99,6 +100,9 @@ const always = (_: ClusterState): _ is ClusterState => true;
 
 const isListedWithoutOperation = (s: ClusterState): s is Listed =>
   isListed(s) && s.quorum.status.operation === undefined;
+
+/** The rule for each request annotation, which a phase must list. `retry` only lifts the limits of other rules. */
+const REQUEST_RULES: Readonly<Record<Exclude<MemberRequest, 'retry'>, Rule<Listed>>> = { lead: moveLeaderOnRequest };
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
@@ -256,7 +260,7 @@ export const PHASES: readonly Phase[] = [
     // the alarm that spaceExhausted reports.
     defragment,
     // Rollouts and defragmentation also transfer leadership and would immediately undo this.
-    moveLeaderOnRequest,
+    moveLeaderOnRequest: REQUEST_RULES.lead,
     // Decides on the sizes that growVolumes then requests.
     growStorage,
     // A full database needs the larger volumes. If a StorageClass rejects them, only the rules below are delayed.

@@ -23,7 +23,7 @@
 import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdMemberSpec, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
-import { clientURL, incarnationName, memberName, peerURL } from '../../api/names.ts';
+import { clientURL, incarnationName, MEMBER_REQUESTS, memberName, peerURL } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
@@ -401,8 +401,7 @@ const parseSlot = (line: string, shape: Shape): ObservedMember => {
     controllerUID: CLUSTER_UID,
     hasFinalizer: !fields.has('unfinalized'),
     firstClusterUID: fields.get('claim') ?? (fields.has('unfinalized') ? undefined : CLUSTER_UID),
-    retry: fields.has('retry'),
-    leadRequested: fields.has('lead'),
+    requests: MEMBER_REQUESTS.filter((request) => fields.has(request)),
     recordedPod: fields.has('begun') ? incarnationName(name, fields.get('begun') ?? '') : undefined,
     spec: memberSpec(shape),
     status,

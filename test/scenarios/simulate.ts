@@ -1022,7 +1022,7 @@ const observedContext = (sim: Simulation): Observed => {
       controllerUID: member.controllerUID,
       hasFinalizer: member.hasFinalizer,
       firstClusterUID: member.firstClusterUID ?? member.status.clusterUID,
-      retry: member.retry,
+      requests: member.retry ? ['retry'] : [],
       recordedPod: member.recordedPod,
       spec: memberSpec(member.shape) satisfies EtcdMemberSpec,
       status: member.status,

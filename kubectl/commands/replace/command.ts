@@ -4,7 +4,7 @@
  */
 
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, type MemberRequest } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import type { Command, CommandContext } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
@@ -50,7 +50,7 @@ export const readMember = async (ctx: CommandContext, name: string): Promise<Fou
 };
 
 /** Sets a request annotation, which the operator removes when it handles the request. */
-export const annotateMember = async (ctx: CommandContext, name: string, request: 'retry' | 'lead'): Promise<void> => {
+export const annotateMember = async (ctx: CommandContext, name: string, request: MemberRequest): Promise<void> => {
   const { kube, namespace } = await ctx.connect();
   const metadata = { annotations: { [ANNOTATIONS[request]]: '' } };
   await kube.mergePatch({ resource: kind, namespace, name }, { metadata }, await readerFor(ctx));

@@ -20,7 +20,7 @@ import {
   type StepContext,
   writeMemberStatus,
 } from '../writes.ts';
-import { clearRequestAnnotation } from './repair-budget.ts';
+import { clearRequestAnnotation } from './requests.ts';
 
 const MAX_CORRUPT_MEMBERS = 8;
 

@@ -21,7 +21,8 @@ import {
   type StepContext,
 } from '../writes.ts';
 import { useEarlyVolume } from './early-volume.ts';
-import { clearRequestAnnotation, countRepair } from './repair-budget.ts';
+import { countRepair } from './repair-budget.ts';
+import { clearRequestAnnotation } from './requests.ts';
 
 const startMember = async (stepCtx: StepContext, placement: Placement): Promise<Cause | undefined> => {
   const { ctx, observed, decision } = stepCtx;
@@ -75,7 +76,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     if (nothingCreated) await reserveSlot(stepCtx, placement.member, []);
     return { reason: 'PodRefused', message: error.message };
   }
-  if (member.retry) await clearRequestAnnotation(stepCtx, member, 'retry');
+  if (member.requests.includes('retry')) await clearRequestAnnotation(stepCtx, member, 'retry');
   return undefined;
 };
 

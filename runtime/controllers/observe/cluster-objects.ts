@@ -3,7 +3,15 @@
 import { replacesAllData } from '../../../api/backup/keys.ts';
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, canonicalID, LABELS, MEMBER_FINALIZER, parseOrdinal, ROLE_DIVERTED } from '../../../api/names.ts';
+import {
+  ANNOTATIONS,
+  canonicalID,
+  LABELS,
+  MEMBER_FINALIZER,
+  MEMBER_REQUESTS,
+  parseOrdinal,
+  ROLE_DIVERTED,
+} from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
 import type {
   Observed,
@@ -62,8 +70,7 @@ const observedMember = (
     controllerUID: controllerUID(member),
     hasFinalizer: metadata.finalizers?.includes(MEMBER_FINALIZER) ?? false,
     firstClusterUID: metadata.annotations?.[ANNOTATIONS.clusterUID] ?? status?.clusterUID,
-    retry: metadata.annotations?.[ANNOTATIONS.retry] !== undefined,
-    leadRequested: metadata.annotations?.[ANNOTATIONS.lead] !== undefined,
+    requests: MEMBER_REQUESTS.filter((request) => metadata.annotations?.[ANNOTATIONS[request]] !== undefined),
     recordedPod: spec.resourceRefs?.find(({ kind, name }) => kind === 'Pod' && !isSeedPod({ name }))?.name,
     spec,
     status: status ?? {},

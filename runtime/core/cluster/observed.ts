@@ -10,6 +10,7 @@ import type { EtcdMemberSpec, EtcdMemberStatus } from '../../../api/generated/et
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type { MemberRequest } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
@@ -282,10 +283,8 @@ export type ObservedMember = {
   readonly hasFinalizer: boolean;
   /** UID of the first EtcdCluster that it belonged to. From its status, or from the annotation set with the finalizer. */
   readonly firstClusterUID: string | undefined;
-  /** Whether the `retry` annotation is set, which restarts the member even though its data was rejected. */
-  readonly retry: boolean;
-  /** Whether the `lead` annotation is set. */
-  readonly leadRequested?: boolean;
+  /** The request annotations that are set. */
+  readonly requests: readonly MemberRequest[];
   /** Name of its Pod in `spec.resourceRefs`, which the controller writes before creating the Pod. */
   readonly recordedPod: string | undefined;
   readonly spec: EtcdMemberSpec;

@@ -45,7 +45,8 @@ export const refusalOf = ({ member }: Slot): Reason | undefined =>
       )
     : undefined;
 
-export const isRefused = (slot: Slot): boolean => refusalOf(slot) !== undefined && !slot.member.retry;
+export const isRefused = (slot: Slot): boolean =>
+  refusalOf(slot) !== undefined && !slot.member.requests.includes('retry');
 
 /** The advice for a member whose data was rejected, for use in a message. */
 export const refusalRemedy = (member: string, isOnlyMember = false): string => {

@@ -52,7 +52,7 @@ export type RepairVerdict =
 /** Whether a repair of this slot for this cause may begin now. */
 export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairVerdict => {
   const past = findRepairRecord(s, slot.member.name, cause);
-  if (past === undefined || slot.member.retry) return { may: 'begin' };
+  if (past === undefined || slot.member.requests.includes('retry')) return { may: 'begin' };
   const { count } = past;
   if (count >= MAX_REPAIRS) return { may: 'not', count };
   const at = Date.parse(past.lastTime) + BACK_OFF_MS * BACK_OFF_FACTOR ** (count - 1);
@@ -89,7 +89,7 @@ export const holdRepair = (s: ClusterState, slot: Slot, cause: Reason, why: stri
  * Adds one repair to the records and drops those that no longer count. The result is written before the repair begins.
  */
 export const withRepair = (s: ClusterState, member: string, cause: Reason): RepairRecord[] => {
-  const retried = s.slots.some((slot) => slot.member.name === member && slot.member.retry);
+  const retried = s.slots.some((slot) => slot.member.name === member && slot.member.requests.includes('retry'));
   const count = retried ? 1 : (findRepairRecord(s, member, cause)?.count ?? 0) + 1;
   const others = (s.quorum?.status.repairs ?? []).filter(
     (one) => !(one.member === member && one.cause === cause) && !isExpired(s, one),

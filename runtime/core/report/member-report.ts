@@ -354,7 +354,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     return report('Failed', identity.reason, message, true, withoutReplacement(message, describe(true)));
   }
   const refusal = refusalOf(slot);
-  if (refusal !== undefined && !member.retry && pod?.deleting !== false) {
+  if (refusal !== undefined && !member.requests.includes('retry') && pod?.deleting !== false) {
     const reported = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
     return { ...report('Failed', refusal, reported ?? '', true), details: member.status.readyDetails };
   }

@@ -8,7 +8,7 @@ import { canLead } from './drain.ts';
 export const moveLeaderOnRequest: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
-    const chosen = s.occupied.find((slot) => slot.member.leadRequested === true && canLead(s, slot));
+    const chosen = s.occupied.find((slot) => slot.member.requests.includes('lead') && canLead(s, slot));
     if (chosen?.memberID === undefined || s.leaderID === undefined || !s.occupied.every(isHealthyVoter))
       return undefined;
     const { name, uid } = chosen.member;
