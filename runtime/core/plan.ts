@@ -85,11 +85,9 @@ export type Phase = {
   readonly rules: readonly (readonly [name: string, rule: Rule])[];
 };
 
-const phase = <S extends ClusterState>(
-  name: string,
-  applies: (s: ClusterState) => s is S,
-  rules: Readonly<Record<string, Rule<S>>>,
-): Phase => ({
+type Rules<S extends ClusterState> = Readonly<Record<string, Rule<S>>>;
+
+const phase = <S extends ClusterState>(name: string, applies: (s: ClusterState) => s is S, rules: Rules<S>): Phase => ({
   name,
   applies,
   // The cast is safe because these rules are evaluated only after `applies` has narrowed the state to S.
@@ -101,8 +99,9 @@ const always = (_: ClusterState): _ is ClusterState => true;
 const isListedWithoutOperation = (s: ClusterState): s is Listed =>
   isListed(s) && s.quorum.status.operation === undefined;
 
-/** The rule for each request annotation, which a phase must list. `retry` only lifts the limits of other rules. */
-const REQUEST_RULES: Readonly<Record<Exclude<MemberRequest, 'retry'>, Rule<Listed>>> = { lead: moveLeaderOnRequest };
+/** Requires a rule for each request annotation, except `retry`, which only lifts the limits of other rules. */
+const forRequests = (rules: Readonly<Record<Exclude<MemberRequest, 'retry'>, Rules<Listed>>>): Rules<Listed> =>
+  Object.assign({}, ...Object.values(rules));
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
@@ -259,8 +258,10 @@ export const PHASES: readonly Phase[] = [
     // Requires every member to be serving. It precedes spaceExhausted because the user may have requested it to resolve
     // the alarm that spaceExhausted reports.
     defragment,
-    // Rollouts and defragmentation also transfer leadership and would immediately undo this.
-    moveLeaderOnRequest: REQUEST_RULES.lead,
+    ...forRequests({
+      // Rollouts and defragmentation also transfer leadership and would immediately undo this.
+      lead: { moveLeaderOnRequest },
+    }),
     // Decides on the sizes that growVolumes then requests.
     growStorage,
     // A full database needs the larger volumes. If a StorageClass rejects them, only the rules below are delayed.
