@@ -146,9 +146,12 @@ test(
       const runtime = await hostRuntime(cluster, options);
       try {
         const moved = withDiagnostics(to, move()).then(() => true);
+        // A step that is killed between two writes starts again, so killing it there every time would never let it end.
+        const killedAt = new Set<string>();
         for (let before = ''; !(await Promise.race([moved, pause(100, false)])); ) {
           const now = `${await describeProgress(from)}${await describeProgress(to)}`;
-          if (now !== before) await runtime.kill();
+          if (now !== before && !killedAt.has(before + now)) await runtime.kill();
+          killedAt.add(before + now);
           before = now;
         }
         t.diagnostic(`${runtime.starts() - 1} kills`);
