@@ -157,6 +157,9 @@ export const startDedicatedServer = async (
       start(directory, 'kube-apiserver', binaryPath(build, 'kube-apiserver'), [
         `--etcd-servers=${etcdServers ?? `http://127.0.0.1:${client}`}`,
         '--bind-address=127.0.0.1',
+        // Otherwise the server takes its address from the default route, and exits on a machine that is offline.
+        '--advertise-address=127.0.0.1',
+        '--endpoint-reconciler-type=none',
         `--secure-port=${secure}`,
         `--cert-dir=${certificates}`,
         ...flags,
