@@ -8,6 +8,7 @@ import { after, afterEach, describe, test } from 'node:test';
 import {
   CreateMultipartUploadCommand,
   ListMultipartUploadsCommand,
+  ListPartsCommand,
   S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
@@ -225,8 +226,12 @@ test('an upload aborts an older running upload of the same object, and only the 
     lost,
     (error) => error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason),
   );
-  await eventually('the first upload has started', async () => {
-    if ((await storedState(key)).parts === 0) notYet('not yet');
+  // A part that is in flight during the abort makes versitygw create the upload again.
+  await eventually('the first part is stored', async () => {
+    const { Uploads = [] } = await s3.admin.send(new ListMultipartUploadsCommand({ Bucket: bucket, Prefix: key }));
+    const UploadId = Uploads[0]?.UploadId ?? notYet('no upload');
+    const { Parts = [] } = await s3.admin.send(new ListPartsCommand({ Bucket: bucket, Key: key, UploadId }));
+    if (Parts.length === 0) notYet('no part');
   });
   await second.put(key, inChunks(large), { owner: 'a' });
   resume();
