@@ -56,6 +56,14 @@ test('CA certificates that were rejected when read are not passed to OpenSSL for
   }
 });
 
+test('blames the spec for missing certificates only after it has been read', async () => {
+  const secrets = { forget: () => {} } as unknown as NamedSecrets;
+  const clientFactory = createEtcdClientFactory({ secrets, etcd: {} as EtcdClients, read: readTlsSecret });
+  assert.throws(() => clientFactory.client(CLUSTER, POD), /has not read the cluster's Secrets yet/);
+  await clientFactory.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16' }, status: {} } as never);
+  assert.throws(() => clientFactory.client(CLUSTER, POD), /the spec does not name a Secret/);
+});
+
 test('limits the length of the root password', async () => {
   const clientFactory = (bytes: number) => {
     const data = { password: Buffer.alloc(bytes, 'x').toString('base64') };

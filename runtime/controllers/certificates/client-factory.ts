@@ -58,6 +58,8 @@ const digest = ({ tls }: Access): string =>
  */
 const MAX_CA_BUNDLES = 5;
 const NEW_CONNECTION_MS = 2_000;
+const NOT_READ = "the operator has not read the cluster's Secrets yet";
+const NOT_NAMED = 'the member serves TLS, but the spec does not name a Secret with its certificates';
 
 export type EtcdClientFactoryOptions = {
   readonly secrets: NamedSecrets;
@@ -165,9 +167,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
           reason: 'TlsRefused',
           operation: 'dial',
           url: address,
-          detail:
-            connection?.access?.tlsError ??
-            'the member serves TLS, but the spec does not name a Secret with its certificates',
+          detail: connection?.access === undefined ? NOT_READ : (connection.access.tlsError ?? NOT_NAMED),
           mayHaveHappened: false,
         });
       }
@@ -211,10 +211,9 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     },
     login: (cluster) => {
       const { access, loginIndex: turn = 0 } = find(cluster) ?? {};
-      const why = "the operator has not read the cluster's Secrets yet";
       return {
-        password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why },
-        kept: access === undefined ? unknown(why) : observeStoredPassword(access.password.value, access.kept),
+        password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why: NOT_READ },
+        kept: access === undefined ? unknown(NOT_READ) : observeStoredPassword(access.password.value, access.kept),
         isCopyTaken: access?.kept.isTaken,
         accepted: access?.logins[turn]?.by ?? 'none',
       };
