@@ -8,6 +8,7 @@ const WHOLE = 'a1* b2 c3';
 const power = fault('power-off', { nodes: ['n1'] });
 const kill = fault('kill-etcd', { pod: 'b', to: 900 });
 const healed = fault('cut-link', { nodes: ['n2', 'n3'], from: -28_000, to: 0 });
+const slow = fault('slow-disk', { pod: 'b' });
 const api = fault('stop-api-server');
 const FAULTS: Cause = 'lost majority (faults alone)';
 const OPERATOR: Cause = 'lost majority (operator step contributed)';
@@ -38,6 +39,11 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
   'a fault after a removal': [OPERATOR, [power], 'a1* b2 c3 d1 e2', ['a1- b2 c3 d1-', 9]],
   'a majority that the operator stopped': ['unexplained', [], WHOLE, ['a1x b2x c3', 9]],
   'a healthy cluster during a fault': ['unexplained', [kill], WHOLE, ['a1* b2- c3', 2]],
+  'a slow follower that the majority needs': ['slow disk', [power, slow], 'a1- b2 c3*', ['a1- b2 c3*', 2]],
+  'a slow leader': ['slow disk', [slow], 'a1 b2* c3', ['a1 b2* c3', 2]],
+  'a slow follower that nobody waits for': ['unexplained', [slow], WHOLE, [WHOLE, 2]],
+  'a disk that is fast again': ['unexplained', [{ ...slow, from: 0, to: 500 }], 'a1 b2* c3', ['a1 b2* c3', 2]],
+  'a long wait for a slow disk': ['unexplained', [slow], 'a1 b2* c3', ['a1 b2* c3', 9]],
   'a member that died by itself': ['unexplained', [power], WHOLE, ['a1- b2- c3', 9]],
   'a skipped fault': ['unexplained', [power, { ...kill, outcome: 'skipped' }], WHOLE, ['a1- b2- c3', 9]],
   'members that stay down': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 130]],

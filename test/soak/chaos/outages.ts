@@ -23,6 +23,7 @@ export type Cause =
   | 'lost majority (operator step contributed)'
   | 'lost majority (prolonged by an API server outage)'
   | 'leader election'
+  | 'slow disk'
   | 'unexplained';
 export type Outage = Period & { readonly cause: Cause; readonly phases: readonly Phase[] };
 
@@ -58,6 +59,16 @@ const awaitsApiServer = (phase: Phase, actions: Evidence['actions']): boolean =>
       phase.to <= to + INFORMER_BACKOFF_MS,
   );
 
+/** A write waits for the disks of the leader and of a majority. A slow member still responds to the samples at once. */
+const awaitsSlowDisk = ({ state, sample: { at, members, voters } }: Phase, actions: Evidence['actions']): boolean => {
+  const slow = actions.flatMap(({ kind, outcome, from, to, pod }) =>
+    kind === 'slow-disk' && outcome === 'applied' && from <= at && at <= to ? [pod] : [],
+  );
+  const fast = members.flatMap(({ pod, etcd }) => (voters.includes(pod) && !slow.includes(pod) ? (etcd ?? []) : []));
+  const canCommit = fast.length > voters.length / 2 && fast.some(({ id, leader }) => id === leader);
+  return state === 'leader with a majority' && !canCommit;
+};
+
 const classify = (period: Period, phases: readonly Phase[], { samples, actions }: Evidence): Cause => {
   const has = (state: Availability): boolean => phases.some((phase) => phase.state === state);
   const hasContributed = has('majority lost to faults and an operator step');
@@ -88,9 +99,9 @@ const classify = (period: Period, phases: readonly Phase[], { samples, actions }
   }
   if (lostMajority)
     return hasContributed ? 'lost majority (operator step contributed)' : 'lost majority (faults alone)';
-  return hasNewTerm(period, samples) && period.to - period.from <= MAX_ELECTION_MS + MAX_RECONNECT_MS.election
-    ? 'leader election'
-    : 'unexplained';
+  if (hasNewTerm(period, samples) && period.to - period.from <= MAX_ELECTION_MS + MAX_RECONNECT_MS.election)
+    return 'leader election';
+  return phases.length === 1 && phases.every((phase) => awaitsSlowDisk(phase, actions)) ? 'slow disk' : 'unexplained';
 };
 
 export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'run'>): Outage[] =>
