@@ -64,6 +64,12 @@ test('blames the spec for missing certificates only after it has been read', asy
   assert.throws(() => clientFactory.client(CLUSTER, POD), /the spec does not name a Secret/);
 });
 
+test('does not report the root password as missing before its Secret has been read', () => {
+  const options = { secrets: {} as NamedSecrets, etcd: {} as EtcdClients, read: readTlsSecret };
+  const { password } = createEtcdClientFactory(options).login(CLUSTER);
+  assert.equal(password.known || password.reason, 'SecretUnread');
+});
+
 test('limits the length of the root password', async () => {
   const clientFactory = (bytes: number) => {
     const data = { password: Buffer.alloc(bytes, 'x').toString('base64') };

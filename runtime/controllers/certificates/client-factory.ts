@@ -212,7 +212,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     login: (cluster) => {
       const { access, loginIndex: turn = 0 } = find(cluster) ?? {};
       return {
-        password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why: NOT_READ },
+        password: access?.password.observed ?? { known: false, reason: 'SecretUnread', why: NOT_READ },
         kept: access === undefined ? unknown(NOT_READ) : observeStoredPassword(access.password.value, access.kept),
         isCopyTaken: access?.kept.isTaken,
         accepted: access?.logins[turn]?.by ?? 'none',
