@@ -8,18 +8,21 @@ import { parseAllDocuments } from 'yaml';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, networkPolicyName } from '../../../api/names.ts';
 import { readExample } from '../bucket.ts';
-import { podsOf, ready, uidsOf } from '../etcd-cluster.ts';
+import { condition, getCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { assertSingleCluster } from '../identity.ts';
 import { allKinds, inNamespace } from '../namespace.ts';
-import { cases } from '../variants.ts';
+import { cases, variant } from '../variants.ts';
 
 const directory = join(import.meta.dirname, '../../../examples');
+/** The test cluster has no cloud identity, so this example cannot read its backup destination. */
+const NEEDS_CLOUD = 'backup-workload-identity.yaml';
 /**
  * Excludes manifests with TLS, because the checks below connect in plaintext (see tls-examples.test.ts). Manifests that
  * act on an existing cluster have their own tests.
  */
 const files = (await readdir(directory))
   .filter((name) => name.endsWith('.yaml') && !/^(tls|production|restore|defrag|users)\b/.test(name))
+  .filter((name) => name !== NEEDS_CLOUD)
   .sort();
 
 /** Together these cover most settings of the other examples. */
@@ -83,4 +86,15 @@ describe('examples/', () => {
       }),
     );
   }
+
+  variant(
+    `${NEEDS_CLOUD} starts no member until its ServiceAccount has a cloud identity`,
+    inNamespace('example', async (ns) => {
+      const { name } = (await readCluster(NEEDS_CLOUD)).metadata;
+      await ns.kubectl(['apply', '-f', join(directory, NEEDS_CLOUD)]);
+      const expected = { status: 'True', reason: 'StoreAccessDenied', pattern: /no credentials/ } as const;
+      await condition(() => getCluster(ns, name), 'Progressing', expected, { deadlineMs: 90_000 });
+      assert.deepEqual(await podsOf(ns, name), []);
+    }),
+  );
 });
