@@ -45,7 +45,7 @@ export type Listing = {
   /** The names of base snapshots that failed a restore test. Their checksums may well be valid. */
   readonly rejected: readonly string[];
   readonly markers: readonly Marker[];
-  /** When the log was last written to, by the store's clock. Undefined if there is no log. */
+  /** When the log was last continued, by the store's clock. Undefined if there is no log. */
   readonly logModified: Instant | undefined;
 };
 
@@ -140,7 +140,9 @@ export class ArchiveStore {
       if (isBase(object)) (described === undefined ? databases : manifests).set(object.name, object);
       else if (described === undefined) {
         if (object.kind === 'pack') pack = object;
-        logModified = Math.max(logModified ?? 0, modified);
+        // A pack only repeats older segments. Its upload must not make a divergence marker look outdated.
+        const continued = object.kind === 'pack' ? Math.min(modified, object.time) : modified;
+        logModified = Math.max(logModified ?? 0, continued);
         if (pack === undefined || !replaces(pack, object) || ++replaced <= MAX_REPLACED)
           segments.push(known?.get(object.name) ?? object);
       }
