@@ -45,7 +45,7 @@ export type Listing = {
   /** The names of base snapshots that failed a restore test. Their checksums may well be valid. */
   readonly rejected: readonly string[];
   readonly markers: readonly Marker[];
-  /** When the log was last continued, by the store's clock. Undefined if there is no log. */
+  /** When the log was last continued, by the store's clock or, for a pack, the archiver's. Undefined without a log. */
   readonly logModified: Instant | undefined;
 };
 
