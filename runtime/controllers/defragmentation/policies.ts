@@ -5,7 +5,7 @@ import { API_VERSION } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type PolicyObserved, planPolicy, splitTimeZone } from '../../core/defragmentation/policy.ts';
-import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { patchStatus } from '../status-patch.ts';
@@ -78,7 +78,7 @@ const updatePolicyStatus = async (
   ctx.recordEvent(
     { kind: 'EtcdDefragPolicy', name, namespace, uid },
     {
-      type: active.reason === 'ScheduleInvalid' ? 'Warning' : 'Normal',
+      type: active.reason === 'ScheduleInvalid' || active.reason === 'WriteRefused' ? 'Warning' : 'Normal',
       reason: active.reason as Reason,
       message: active.message ?? '',
       action: 'Schedule',
@@ -96,20 +96,22 @@ export const reconcileDefragPolicy = async (
   const { kube, caches } = ctx;
   const policy = caches.defragPolicies.get(namespace, name);
   if (policy === undefined || policy.metadata.deletionTimestamp !== undefined) return undefined;
-  const { step, status } = planPolicy(observe(ctx, policy));
+  const observed = observe(ctx, policy);
+  let { step, status } = planPolicy(observed);
   try {
     if (step.do === 'Begin') {
       try {
         caches.defrags.observe(
           await kube.create(defragKind, buildDefrag(policy, step.name), { signal, fieldManager: FIELD_MANAGER }),
         );
+        return 0;
       } catch (error) {
-        if (!isKubeError(error, 'AlreadyExists')) throw error;
         // Either the cache is stale and the watch event will trigger a reconcile, or a user created an EtcdDefrag with
         // this name.
-        return NAME_CONFLICT_RETRY_MS;
+        if (isKubeError(error, 'AlreadyExists')) return NAME_CONFLICT_RETRY_MS;
+        if (!isRejection(error)) throw error;
+        ({ step, status } = planPolicy({ ...observed, rejection: error.message }));
       }
-      return 0;
     }
     if (step.do === 'Forget') {
       for (const run of step.runs) {
@@ -122,5 +124,5 @@ export const reconcileDefragPolicy = async (
     if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;
   }
-  return step.recheckMs;
+  return step.do === 'Wait' ? step.recheckMs : 0;
 };

@@ -29,6 +29,8 @@ export type PolicyObserved = {
   readonly times: Times;
   /** The EtcdDefrags of this policy that are not being deleted. */
   readonly runs: readonly PolicyRun[];
+  /** The API server's reason for rejecting the EtcdDefrag that is due. */
+  readonly rejection?: string;
 };
 
 export type PolicyStep =
@@ -43,6 +45,8 @@ export type PolicyDecision = { readonly step: PolicyStep; readonly status: EtcdD
 const MAX_REQUEUE_MS = 3_600_000;
 /** A reconcile never runs at exactly the scheduled time. */
 const MIN_DEADLINE_SECONDS = 10;
+/** No watch reports that a quota was raised or an admission policy changed. */
+const REJECTED_RETRY_MS = 30_000;
 
 /** Splits off a `TZ=` or `CRON_TZ=` prefix, which cozystack/etcd-operator accepts in a schedule. */
 export const splitTimeZone = (
@@ -54,9 +58,10 @@ export const splitTimeZone = (
 
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
-const activeCondition = ({ spec, times }: PolicyObserved): ConditionValue => {
+const activeCondition = ({ spec, times, rejection }: PolicyObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
+  if (rejection !== undefined) return { status: 'False', reason: 'WriteRefused', message: rejection };
   return { status: 'True', reason: 'Scheduled', message: spec.schedule };
 };
 
@@ -121,5 +126,6 @@ export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
   if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return idle(due);
   // The completion of the previous run triggers the next reconcile.
   if (spec.concurrencyPolicy !== 'Allow' && runs.some(({ status }) => !isFinished(status))) return idle();
+  if (observed.rejection !== undefined) return { ...idle(), step: { do: 'Wait', recheckMs: REJECTED_RETRY_MS } };
   return { step: { do: 'Begin', name: run }, status: undefined };
 };

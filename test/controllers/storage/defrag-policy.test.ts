@@ -14,10 +14,11 @@ import {
 import { defragKind } from '../../../runtime/controllers/defragmentation/status.ts';
 import { type KubeObject, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { kubeInProcess } from '../../fakes/fake-kube-in-process.ts';
-import { fakeKubeStore, type Obj } from '../../fakes/fake-kube-store.ts';
+import { fakeKubeStore, type Obj, StatusError } from '../../fakes/fake-kube-store.ts';
 
 const NAMESPACE = 'team-a';
 const MINUTE = 60_000;
+const HOURLY = { clusterRef: { name: 'demo' }, schedule: '0 * * * *' };
 
 type WithClusterRef = KubeObject & { spec: { clusterRef: { name: string } } };
 
@@ -33,10 +34,11 @@ const createHarness = (spec: EtcdDefragPolicySpec) => {
       list(resource).filter((one) => clusterKey({ namespace: NAMESPACE, name: one.spec.clusterRef.name }) === key),
     observe: () => undefined,
   });
+  const events: string[] = [];
   const ctx: DefragPolicyContext = {
     kube: kubeInProcess(store).kube,
     clock: { now: () => now } as DefragPolicyContext['clock'],
-    recordEvent: () => {},
+    recordEvent: (_, { type, reason }) => void events.push(`${type} ${reason}`),
     caches: { defrags: cache(defragKind), defragPolicies: cache(defragPolicyKind) },
     timesOf: computeScheduleTimes,
   };
@@ -64,14 +66,13 @@ const createHarness = (spec: EtcdDefragPolicySpec) => {
       }
     }
   };
-  return { runs, advance, policy: () => list(defragPolicyKind)[0] };
+  return { store, events, runs, advance, policy: () => list(defragPolicyKind)[0] };
 };
 
 test('an EtcdDefragPolicy creates an EtcdDefrag every hour and honours historyLimit', async () => {
   const rule = { quotaUsageAbove: '80%' };
   const harness = createHarness({
-    clusterRef: { name: 'demo' },
-    schedule: '0 * * * *',
+    ...HOURLY,
     rule,
     ttlSecondsAfterFinished: 86_400,
     historyLimit: 2,
@@ -90,4 +91,26 @@ test('an EtcdDefragPolicy creates an EtcdDefrag every hour and honours historyLi
   );
   assert.equal(harness.policy()?.status?.lastScheduleTime, '2030-01-01T05:00:00.000Z');
   assert.equal(harness.policy()?.status?.lastSuccessfulTime, '2030-01-01T05:01:00.000Z');
+});
+
+test('a rejected EtcdDefrag is reported in the conditions, and is created once the cause is gone', async () => {
+  const { store, events, runs, advance, policy } = createHarness(HOURLY);
+  const conditions = () =>
+    policy()?.status?.conditions?.map(({ type, status, reason }) => `${type} ${status} ${reason}`);
+  store.setAdmission(({ kind }) => {
+    if (kind === 'EtcdDefrag') throw new StatusError(403, 'Forbidden', 'exceeded quota: team');
+  });
+  await advance(31);
+  assert.deepEqual(conditions(), ['Active False WriteRefused', 'Ready False WriteRefused']);
+  assert.match(policy()?.status?.conditions?.[0]?.message ?? '', /exceeded quota: team/);
+
+  const reported = policy();
+  await advance(5);
+  assert.deepEqual(policy(), reported, 'the status does not change with every attempt');
+
+  store.setAdmission(undefined);
+  await advance(1);
+  assert.equal(runs().length, 1);
+  assert.deepEqual(conditions(), ['Active True Scheduled', 'Ready True Scheduled']);
+  assert.deepEqual(events, ['Normal Scheduled', 'Warning WriteRefused', 'Normal Scheduled']);
 });
