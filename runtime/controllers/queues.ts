@@ -1,7 +1,7 @@
 /** Creates the work queues: one for clusters, and one for each other kind that has its own reconciler. */
 
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
-import type { KubeObject } from '../ports/kube.ts';
+import { isKubeError, type KubeObject } from '../ports/kube.ts';
 import { type ControllerContext, isClusterDeleted, parseClusterKey } from './context.ts';
 import { reconcileDefrag } from './defragmentation/defrags.ts';
 import { type DefragPolicyContext, reconcileDefragPolicy } from './defragmentation/policies.ts';
@@ -31,6 +31,24 @@ export type ReconcileContext = ControllerContext &
 
 const LONG_WAIT_MS = 30_000;
 const WAIT_LOG_MS = 60_000;
+const TERMINATING_RECHECK_MS = 5_000;
+
+type Work = (key: string, signal: AbortSignal) => Promise<number | undefined>;
+
+/**
+ * A namespace that is being deleted refuses new objects, and Kubernetes deletes its contents in no particular order. A
+ * reconcile that meets this refusal has not failed, so it must not log an error or count towards an alert.
+ */
+export const tolerateNamespaceDeletion =
+  (work: Work): Work =>
+  async (key, signal) => {
+    try {
+      return await work(key, signal);
+    } catch (error) {
+      if (isKubeError(error, 'NamespaceTerminating')) return TERMINATING_RECHECK_MS;
+      throw error;
+    }
+  };
 
 /**
  * Records how long each key waited for a worker. The metrics have no namespace label, so a long wait is also logged
@@ -64,7 +82,7 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
   const queue = createWorkQueue({
     workers,
     clock,
-    work: async (key, signal) => {
+    work: tolerateNamespaceDeletion(async (key, signal) => {
       const cluster = parseClusterKey(key);
       if (isClusterDeleted(caches, cluster)) {
         reconciler.forget(cluster);
@@ -86,7 +104,7 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       const delayMs = polling.backOff(key, `${outcome} ${rule} ${reason} ${observed}`, requeueAfterMs);
       log.debug({ cluster: key, rule, step, seen: observed, outcome, againMs: delayMs }, 'pass');
       return delayMs;
-    },
+    }),
     onOutcome: (outcome) => {
       const { key, ranMs, error, failures } = outcome;
       recordWait(outcome, queue);
@@ -121,11 +139,11 @@ export const createQueues = (
     const queue = createWorkQueue({
       workers,
       clock,
-      work: (key, signal) => {
+      work: tolerateNamespaceDeletion((key, signal) => {
         const { namespace, name } = parseClusterKey(key);
         if (cache !== undefined && cache.get(namespace, name) === undefined) queue.forget(key);
         return reconcile(ctx, namespace, name, signal);
-      },
+      }),
       onOutcome: (outcome) => {
         const { key, error, failures } = outcome;
         recordWait(outcome, queue);
