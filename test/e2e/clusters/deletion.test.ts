@@ -39,16 +39,17 @@ const waitForDeletion = (ns: TestNamespace): Promise<void> =>
 const retained = (ns: TestNamespace): Promise<Stored<PersistentVolumeClaim>[]> =>
   ns.list(allKinds.persistentvolumeclaims, `${LABELS.retained}=demo`);
 
-/** Waits until Crossplane stops updating the EtcdCluster. */
+/** Waits until Crossplane has been idle for as long as docs/design/deletion.md#orphaning found to be safe. */
 const waitUntilUnchanged = async (ns: TestNamespace, name: string): Promise<void> => {
   let last = '';
   let since = 0;
-  await eventually(`EtcdCluster ${name} has not changed for 4 s`, async () => {
+  const isQuiet = async (): Promise<void> => {
     const { resourceVersion } = (await getCluster(ns, name)).metadata;
     if (resourceVersion !== last) since = performance.now();
     last = resourceVersion;
-    if (performance.now() - since < 4_000) notYet('it is still changing');
-  });
+    if (performance.now() - since < 20_000) notYet('it is still changing');
+  };
+  await eventually(`EtcdCluster ${name} has not changed for 20 s`, isQuiet, { deadlineMs: 180_000 });
 };
 
 /** Waits until the first Pods exist, at which point the cluster is still bootstrapping. */
