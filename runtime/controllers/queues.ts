@@ -9,7 +9,7 @@ import type { Queue } from './event-handlers.ts';
 import { reconcileKeyRestore } from './key-restore.ts';
 import type { Metrics } from './manager/metrics.ts';
 import { createPolling } from './manager/polling.ts';
-import { createWorkQueue, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
+import { createWorkQueue, type Work, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
 import { forgetCluster } from './memory.ts';
 import { createReconciler } from './reconcile.ts';
 import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
@@ -32,8 +32,6 @@ export type ReconcileContext = ControllerContext &
 const LONG_WAIT_MS = 30_000;
 const WAIT_LOG_MS = 60_000;
 const TERMINATING_RECHECK_MS = 5_000;
-
-type Work = (key: string, signal: AbortSignal) => Promise<number | undefined>;
 
 /**
  * A namespace that is being deleted refuses new objects, and Kubernetes deletes its contents in no particular order. A

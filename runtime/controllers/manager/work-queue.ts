@@ -15,6 +15,8 @@ export type WorkOutcome = {
   failures: number;
 };
 
+export type Work = (key: string, signal: AbortSignal) => Promise<number | undefined>;
+
 export type WorkQueueOptions = {
   /**
    * The number of keys processed concurrently. A key is never processed by two workers, and one namespace gets at most
@@ -25,7 +27,7 @@ export type WorkQueueOptions = {
    * Reconciles a key and returns the requeue delay in milliseconds, or undefined for no requeue. If it throws, the key
    * is retried with backoff. The signal is aborted when the queue stops.
    */
-  work: (key: string, signal: AbortSignal) => Promise<number | undefined>;
+  work: Work;
   /** Called after every reconcile. */
   onOutcome?: ((outcome: WorkOutcome) => void) | undefined;
   /** The backoff after a key's nth consecutive failure, counting from 1. */
