@@ -4,7 +4,7 @@
  *   npm test                      the tests that need only Node.js
  *   npm run test:integration      the tests against real binaries and a cluster
  *   npm test -- unit golden       the named parts (see runner/suites.ts)
- *   npm test -- --variants        both levels, with the additional cases of the cluster tests (see e2e/variants.ts)
+ *   npm test -- --variants        both levels, with the additional cases of the integration tests (see e2e/variants.ts)
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

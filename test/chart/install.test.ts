@@ -1,6 +1,6 @@
 /**
- * Installs, upgrades and uninstalls the Helm chart against a real API server, with the oldest and newest supported
- * versions.
+ * Installs, upgrades and uninstalls the Helm chart against a real API server, with the newest supported versions
+ * and, as a variant, the oldest.
  */
 import assert from 'node:assert/strict';
 import { delimiter, dirname, join } from 'node:path';
@@ -9,6 +9,7 @@ import { run } from '../../scripts/lib/command.ts';
 import { helmVersions, oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
+import { cases } from '../e2e/variants.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { convertXrd } from '../schema/definitions.ts';
 import {
@@ -24,10 +25,10 @@ import {
   name,
 } from './helm.ts';
 
-for (const [helmVersion, kubernetes] of [
-  [helmVersions.oldest, oldestKubernetes],
-  [helmVersions.newest, versions.kubernetes],
-] as const) {
+for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
+  [[helmVersions.newest, versions.kubernetes]],
+  [[helmVersions.oldest, oldestKubernetes]],
+)) {
   describe(`Helm ${helmVersion} on Kubernetes ${kubernetes}`, () => {
     let server: ApiServer;
     let helm: Helm;

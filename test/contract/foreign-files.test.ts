@@ -12,7 +12,7 @@ import { seedFailure } from '../../runtime/core/restore/seed-failures.ts';
 import { REVISION_BUMP, type SeedReport, seedPod } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { STORE_MOUNT } from '../../runtime/core/store/pvc.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 import { eventually } from './eventually.ts';
@@ -21,7 +21,7 @@ import { runSeedPod } from './seed-pod.ts';
 const KEYS = 50;
 const MEMBER = incarnationName('demo-0', 'aaaaa');
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   describe(`a file from etcd ${version}`, () => {
     const clients = createEtcdClients();
     let bench: EtcdWorkbench;

@@ -16,7 +16,7 @@ import {
 import { memberCommonName } from '../../functions/tls/certificate-names.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 import { eventually } from './eventually.ts';
@@ -82,7 +82,7 @@ async function startMember(
   return { post, addAdministrator, setGateway, commonName, [Symbol.asyncDispose]: () => resources.disposeAsync() };
 }
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   describe(`the JSON gateway of etcd ${version}`, () => {
     const LOGIN = { name: 'root', password: 'secret' };
 

@@ -15,7 +15,7 @@ import { COMPARE, type ProofRequest, proofJob, RESTORE, SERVE } from '../../runt
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { manifestKey, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { freePorts } from '../free-ports.ts';
 import { etcdBinary } from './etcd-process.ts';
 import { realEtcd } from './etcd-real.ts';
@@ -97,7 +97,7 @@ const runRestoreTest = async (
   return JSON.parse(await readFile(report, 'utf8')) as ProofReport;
 };
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   describe(`the restore test of an etcd ${version} snapshot`, () => {
     test('passes if the data matches the manifest, and fails if any value differs', async () => {
       await using lab = await realEtcd(version).open();

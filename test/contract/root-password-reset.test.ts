@@ -20,7 +20,7 @@ import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { StoreLocation } from '../../runtime/core/store/location.ts';
 import { STORE_MOUNT } from '../../runtime/core/store/pvc.ts';
 import type { EtcdMemberClient } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { ALL_KEYS } from './archive-lab.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
@@ -60,7 +60,7 @@ const archiveUntil = async (url: string, root: string, clusterID: string, revisi
   }
 };
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   test(`a backup of etcd ${version} whose root password is lost`, async (t) => {
     await using bench = await EtcdWorkbench.open();
     const clients = createEtcdClients();

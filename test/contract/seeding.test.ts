@@ -13,7 +13,7 @@ import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { REVISION_BUMP, seedPod } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { EtcdError } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig } from './etcd-real.ts';
@@ -33,7 +33,7 @@ const inventory = async (directory: string): Promise<string[]> => {
   );
 };
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   test(`etcd ${version}: a new member gets all data from the only survivor of three`, async () => {
     await using bench = await EtcdWorkbench.open();
     const clients = createEtcdClients();

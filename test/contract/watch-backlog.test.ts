@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { openArchiveLab } from './archive-lab.ts';
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   test(`etcd ${version}: thirty large values that are written while the archiver is away open no gap`, async () => {
     await using lab = await openArchiveLab({ version });
     const { client, etcd3 } = lab.first;

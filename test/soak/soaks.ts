@@ -173,7 +173,8 @@ const kills: Soak = {
   run: async (name) => {
     const { what, rest } = parseCaseName(name, KILLS);
     await installOperator(await connect());
-    await runTestFile(`test/e2e/faults/${what}.test.ts`, {
+    const [file = what] = globSync(`test/e2e/faults/${what}.{test,variant}.ts`, { cwd: root });
+    await runTestFile(file, {
       ETCD_OPERATOR_KILL_SEED: String(numberIn(rest)),
       ETCD_OPERATOR_KILL_ROUNDS: KILL_ROUNDS,
       [VARIANTS]: 'true',

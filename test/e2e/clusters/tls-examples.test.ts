@@ -142,7 +142,7 @@ describe('examples/ with TLS', () => {
     }),
   );
 
-  test(
+  variant(
     'production.yaml: the application writes with the certificate of its own user',
     inNamespace('production', async (ns) => {
       await ns.kubectl(['apply', '-f', '-'], { input: await readExample(ns, 'production.yaml') });

@@ -202,7 +202,7 @@ describe('TLS', () => {
     }),
   );
 
-  test(
+  variant(
     'one edit enables TLS under write load: the members stay the same, and a client that tries both schemes always succeeds',
     inNamespace('tls-on', async (ns) => {
       await applyCertificates(ns, 'demo');
