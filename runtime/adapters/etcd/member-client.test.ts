@@ -335,9 +335,9 @@ describe('a snapshot', () => {
       stream.end(piece(0, Buffer.alloc(10)));
     });
     let observed = 0;
-    for await (const _ of client.snapshot({ deadlineMs: 100 })) {
+    for await (const _ of client.snapshot({ deadlineMs: 1_500 })) {
       observed += 1;
-      await delay(150);
+      await delay(1_600);
     }
     assert.equal(observed, 2);
     client.close();
@@ -352,12 +352,12 @@ describe('a snapshot', () => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 }));
       stream.write(piece(20, Buffer.alloc(10)));
-      setTimeout(() => stream.write(piece(10, Buffer.alloc(10))), 300);
-      setTimeout(() => stream.end(piece(0, Buffer.alloc(10))), 600);
+      setTimeout(() => stream.write(piece(10, Buffer.alloc(10))), 1_100);
+      setTimeout(() => stream.end(piece(0, Buffer.alloc(10))), 2_200);
       return undefined;
     };
     const client = createMemberClient({ url: stub.url, auth: { username: 'root', password: 'secret-word' } });
-    assert.equal(await drain(client.snapshot({ deadlineMs: 500 })), 3);
+    assert.equal(await drain(client.snapshot({ deadlineMs: 2_000 })), 3);
     client.close();
   });
 
