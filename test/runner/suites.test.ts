@@ -32,7 +32,7 @@ describe('test files', () => {
       return names === undefined ? [pattern] : names.split(',').map((name) => `${before}${name}${after}`);
     });
     assert.deepEqual(
-      expanded.filter((pattern) => findFiles({ include: [pattern] }).length === 0),
+      expanded.filter((pattern) => findFiles({ include: [pattern] }, true).length === 0),
       [],
     );
   });

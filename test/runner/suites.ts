@@ -153,26 +153,6 @@ export const parts: readonly Part[] = [
     ],
   },
   {
-    name: 'schema',
-    description: 'the CRDs and the Helm chart on the oldest and newest API server, and the release artifacts',
-    requires: 'binaries',
-    background: true,
-    groups: [
-      {
-        loaders: { entry: { include: ['test/schema/*{with,without}-policies.ts'] }, loads: schemaTests },
-        files: [{ include: [testsIn('test/{chart,release}')] }],
-        concurrency: 2,
-      },
-    ],
-  },
-  {
-    name: 'golden',
-    description: "compositions rendered by Crossplane's CLI",
-    requires: 'binaries',
-    background: true,
-    groups: [{ files: [{ include: ['test/golden/**/*.test.ts'] }], concurrency: 2 }],
-  },
-  {
     name: 'e2e',
     description: 'an EtcdCluster under the restricted profile',
     requires: 'operator',
@@ -189,9 +169,27 @@ export const parts: readonly Part[] = [
         concurrency: 1,
         keepsClusterIntact: true,
       },
-      // Last, because the background parts have finished by then and the CPUs are free.
       { files: [{ include: isolatedFaults }], concurrency: 3, keepsClusterIntact: true },
     ],
+  },
+  // These keep the CPUs busy during the last contract tests, which mostly wait.
+  {
+    name: 'schema',
+    description: 'the CRDs and the Helm chart on the oldest and newest API server, and the release artifacts',
+    requires: 'binaries',
+    groups: [
+      {
+        loaders: { entry: { include: ['test/schema/*{with,without}-policies.ts'] }, loads: schemaTests },
+        files: [{ include: [testsIn('test/{chart,release}')] }],
+        concurrency: 2,
+      },
+    ],
+  },
+  {
+    name: 'golden',
+    description: "compositions rendered by Crossplane's CLI",
+    requires: 'binaries',
+    groups: [{ files: [{ include: ['test/golden/**/*.test.ts'] }], concurrency: 2 }],
   },
 ];
 
