@@ -216,7 +216,9 @@ export function helmBuild(version: string): GoBuild {
 export function etcdBuild(version: string): GoBuild {
   const release = `https://github.com/etcd-io/etcd/releases/download/v${version}`;
   const archive = `etcd-v${version}-linux-${architecture}`;
-  const programs = ['etcd', 'etcdctl', 'etcdutl'];
+  // 3.4 has no etcdutl, and cannot be built because Go cannot fetch it by its version.
+  const is34 = version.startsWith('3.4.');
+  const programs = is34 ? ['etcd', 'etcdctl'] : ['etcd', 'etcdctl', 'etcdutl'];
   return {
     name: 'etcd',
     version,
@@ -224,11 +226,10 @@ export function etcdBuild(version: string): GoBuild {
       name: `etcd-${version}`,
       modules: ['server', 'etcdctl', 'etcdutl'].map((module) => `go.etcd.io/etcd/${module}/v3@v${version}`),
     },
-    programs: {
-      etcd: 'go.etcd.io/etcd/server/v3',
-      etcdctl: 'go.etcd.io/etcd/etcdctl/v3',
-      etcdutl: 'go.etcd.io/etcd/etcdutl/v3',
-    },
+    programs: Object.fromEntries(
+      programs.map((name) => [name, `go.etcd.io/etcd/${name === 'etcd' ? 'server' : name}/v3`]),
+    ),
+    ...(is34 ? { conda: ['etcd'] } : {}),
     published: [
       {
         url: `${release}/${archive}.tar.gz`,

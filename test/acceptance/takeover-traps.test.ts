@@ -61,14 +61,9 @@ const assertBlocked = async (
 };
 
 describe('a takeover is blocked', () => {
-  for (const version of ['3.4.23', '3.5.12']) {
-    const skip =
-      version === '3.4.23' &&
-      process.env.ETCD_BIN_DIR === undefined &&
-      'Go cannot fetch 3.4 by its version: put etcd-3.4.23 (of Debian 12) and etcd-3.5.12 into ETCD_BIN_DIR';
+  for (const version of ['3.4.16', '3.5.12']) {
     test(
       `if 3.6 would join etcd ${version}`,
-      { skip },
       inNamespace('trap-version', async (ns, t) => {
         await applySecrets(ns);
         await using _ = await startExternalMembers(ns, version, 1);
