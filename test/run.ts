@@ -11,7 +11,8 @@ import { parseArgs } from 'node:util';
 import { cacheDirectory } from '../scripts/lib/cache.ts';
 import { secondsSince } from '../scripts/lib/progress.ts';
 import { VARIANTS } from './e2e/variants.ts';
-import { print, type Result, runPart, sumResults } from './runner/execute.ts';
+import { runPart } from './runner/execute.ts';
+import { failure, print, printSummary, type Result, sumResults } from './runner/files.ts';
 import { type Setup, startSetup } from './runner/setup.ts';
 import { type Part, selectParts } from './runner/suites.ts';
 
@@ -34,8 +35,7 @@ async function setUpAndRun(part: Part, setup: Setup): Promise<PartResult> {
     return { ...result, name, duration: secondsSince(started) };
   } catch (error) {
     print(`   ✖ ${errorMessage(error)}`);
-    const failures = [`${name}: ${errorMessage(error)}`];
-    return { passed: 0, failed: 1, failures, flaky: [], name, duration: secondsSince(started) };
+    return { ...failure(`${name}: ${errorMessage(error)}`), name, duration: secondsSince(started) };
   }
 }
 
@@ -67,14 +67,10 @@ async function main(): Promise<number> {
     print(`${name.padEnd(10)}${`${passed} passed, ${failed} failed`.padEnd(24)}${duration.padStart(7)}`);
   }
   print(`${'total'.padEnd(34)}${secondsSince(started).padStart(7)}`);
-  const { passed, failed, failures, flaky } = sumResults(results);
-  for (const line of failures) print(`✖ ${line}`);
-  if (flaky.length > 0) print(`passed only on retry: ${flaky.join(', ')}`);
   if (names.length === 0 && !integration && !variants) {
     print('To test against real etcd and Kubernetes (needs Linux, root and Go), run: npm run test:integration');
   }
-  print(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  return printSummary(sumResults(results));
 }
 
 try {

@@ -28,6 +28,7 @@ import {
   TAKEOVER_WAIT,
   waitForOldMembers,
 } from '../e2e/takeover.ts';
+import { BUSY_MACHINE } from '../runner/exceptions.ts';
 import { type Application, isBusy, startApplication } from './takeover/application.ts';
 import { startExternalMembers } from './takeover/external-members.ts';
 import { AS_ROOT, aenixCluster, applySecrets, bitnamiCluster, HEADLESS, SHORT_LOG } from './takeover/old-clusters.ts';
@@ -64,7 +65,7 @@ const takeOver = async (
   await ready(ns, 'prod', TAKEOVER_WAIT);
   logPhase('the cluster is ready');
   const { failed, longestGapMs } = await app.verify(t, { clusterID, members: /^prod-\d-/ });
-  const skip = isBusy && 'the machine is too busy for reliable timings';
+  const skip = isBusy && BUSY_MACHINE;
   await t.test('at most one write fails, and the longest gap is under a second', { skip }, () => {
     assert.ok(failed <= 1 && longestGapMs < 1_000, `${failed} failed, and the longest gap was ${longestGapMs} ms`);
   });

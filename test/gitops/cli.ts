@@ -2,14 +2,13 @@
  * `npm run gitops`: tests the lifecycle of an EtcdCluster managed from Git, on the local cluster with a real Argo CD.
  * It builds and starts whatever is missing. The first build of Argo CD takes ten minutes.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { join } from 'node:path';
 import { builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installHealthChecks } from '../cluster/argocd.ts';
 import { type Cluster, connect, namedKubeconfig } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
+import { printSummary, runFiles } from '../runner/files.ts';
+import { findFiles, longSuites } from '../runner/suites.ts';
 
 const seconds: [what: string, seconds: number][] = [];
 
@@ -35,14 +34,6 @@ async function hasOperator({ kubectl }: Cluster): Promise<boolean> {
   return (await kubectl([...deployment, '--ignore-not-found', '--output=name'])) !== '';
 }
 
-async function runTests(): Promise<number> {
-  const files = join(import.meta.dirname, '*.test.ts');
-  // One of the tests replaces the cluster.
-  const child = spawn(process.execPath, ['--test', '--test-concurrency=1', files], { stdio: 'inherit' });
-  const [code] = (await once(child, 'close')) as [number | null];
-  return code ?? 1;
-}
-
 const named = namedKubeconfig(process.env);
 if (named !== undefined) {
   console.error(`KUBECONFIG points to another cluster (${named}), which cannot read local Git repositories; unset it.`);
@@ -51,7 +42,8 @@ if (named !== undefined) {
 try {
   await timed('Argo CD build', () => ensureBuilds([builds.argocd]));
   await timed('start', start);
-  process.exitCode = await timed('test', runTests);
+  // The files run one at a time, because one of them replaces the cluster.
+  process.exitCode = printSummary(await timed('test', () => runFiles(findFiles(longSuites.gitops), { verbose: true })));
 } catch (error) {
   console.error(error instanceof Error ? error.message : String(error));
   process.exitCode = 1;

@@ -5,7 +5,8 @@ import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { helmVersions, memberEtcdVersions, oldestKubernetes } from '../../scripts/lib/versions.ts';
 import { connect, namedKubeconfig } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
-import { print, runScript } from './execute.ts';
+import { runScript } from './execute.ts';
+import { print } from './files.ts';
 import { type Requirement, root } from './suites.ts';
 
 /** Each function resolves once its requirement is met, and may be called repeatedly. */

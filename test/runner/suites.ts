@@ -197,7 +197,7 @@ export const partLevel = ({ requires }: Part): Level => (requires === 'node' ? '
 
 /**
  * Returns the sorted, absolute paths of a file set. Files that contain only variants are left out unless `variants` is set, because
- * node:test counts a file without tests as one passing test.
+ * a file without tests fails.
  */
 export function findFiles({ include, exclude = [] }: FileSet, variants = false): string[] {
   return globSync([...include], { cwd: root, exclude: ['**/node_modules/**', 'build/**', 'dist/**', ...exclude] })

@@ -129,8 +129,9 @@ const model: Soak = {
 const root = join(import.meta.dirname, '../..');
 
 const runTestFile = async (file: string, chosen: Readonly<Record<string, string>>): Promise<void> => {
-  const child = spawn(process.execPath, [join(root, file)], {
-    env: { ...process.env, ...chosen },
+  const child = spawn(process.execPath, [join(root, 'test/runner/cli.ts'), join(root, file)], {
+    // With NODE_TEST_CONTEXT, which is set while a test runs the soak, node:test would run no files.
+    env: { ...process.env, NODE_TEST_CONTEXT: undefined, ...chosen },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const [code, output] = await Promise.all([once(child, 'close'), text(child.stdout)]);

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { run } from '../../scripts/lib/command.ts';
+import { NOTES_FILE } from '../runner/files.ts';
 import { readCheckout, runRemaining, summarize } from './record.ts';
 import { listSuites } from './suites.ts';
 
@@ -50,6 +51,23 @@ test('no result is recorded if the files change meanwhile', async (t) => {
   const suites = [suite('a', 'fs.writeFileSync("edited", "")')];
   await assert.rejects(runRemaining(checkout, suites, quiet), /Commit or stash/);
   assert.match((await summarize(checkout, suites)).table, /not run/);
+});
+
+test('the table shows the skips and retries of a suite that passed', async (t) => {
+  const checkout = await (await createRepository(t))();
+  const note = (line: string) => `fs.appendFileSync(process.env.${NOTES_FILE}, '${line}\\n')`;
+  const suites = [suite('a', note('skipped x: a | b'), note('retried y')), suite('b', PASS)];
+  await runRemaining(checkout, suites, quiet);
+  const { table } = await summarize(checkout, suites);
+  assert.match(table, /^\| a \| passed \| \d+ \| 1 \| skipped x: a \\\| b<br>retried y \|$/m);
+  assert.match(table, /^\| b \| passed \| \d+ \| 1 \| {2}\|$/m);
+});
+
+test('no suite bypasses the runner with node --test', () => {
+  assert.deepEqual(
+    listSuites().filter(({ commands }) => commands.flat().includes('--test')),
+    [],
+  );
 });
 
 test('no two suites share a record', () => {

@@ -6,6 +6,7 @@ import { mkdir, open, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../scripts/lib/command.ts';
 import type { Progress } from '../../scripts/lib/progress.ts';
+import { NOTES_FILE } from '../runner/files.ts';
 import type { Suite } from './suites.ts';
 
 type Result = {
@@ -14,6 +15,8 @@ type Result = {
   readonly seconds: number;
   /** Keeps a flaky suite visible after it has passed. */
   readonly attempts: number;
+  /** The allowed skips and the retries of the last attempt. */
+  readonly notes: readonly string[];
 };
 
 export type Checkout = { readonly root: string; readonly commit: string };
@@ -32,18 +35,24 @@ async function readResult(checkout: Checkout, { name }: Suite): Promise<Result |
   return existsSync(path) ? JSON.parse(await readFile(path, 'utf8')) : undefined;
 }
 
-async function runSuite({ root }: Checkout, { commands, env }: Suite, logPath: string): Promise<Result['result']> {
-  await using log = await open(logPath, 'w');
-  for (const args of commands) {
+/** Writes the output to `path.log`. */
+async function runSuite({ root }: Checkout, suite: Suite, path: string): Promise<Pick<Result, 'result' | 'notes'>> {
+  await using log = await open(`${path}.log`, 'w');
+  const notesFile = `${path}.notes`;
+  await writeFile(notesFile, '');
+  let result: Result['result'] = 'passed';
+  for (const args of suite.commands) {
     const child = spawn(process.execPath, args, {
       cwd: root,
-      env: { ...process.env, ...env },
+      env: { ...process.env, ...suite.env, [NOTES_FILE]: notesFile },
       stdio: ['ignore', log.fd, log.fd],
     });
     const [code] = await once(child, 'close');
-    if (code !== 0) return 'failed';
+    if (code === 0) continue;
+    result = 'failed';
+    break;
   }
-  return 'passed';
+  return { result, notes: (await readFile(notesFile, 'utf8')).split('\n').filter((line) => line !== '') };
 }
 
 /** Runs the suites that have not passed on this commit. A failure does not stop the others. */
@@ -55,18 +64,19 @@ export async function runRemaining(checkout: Checkout, suites: readonly Suite[],
     if (before?.result === 'passed') continue;
     const attempts = (before?.attempts ?? 0) + 1;
     const path = join(directoryOf(checkout), suite.name);
-    const logPath = `${path}.${attempts}.log`;
-    progress(`${suite.name}: running, see ${logPath}`);
+    progress(`${suite.name}: running, see ${path}.${attempts}.log`);
     const started = performance.now();
-    const result = await runSuite(checkout, suite, logPath);
+    const { result, notes } = await runSuite(checkout, suite, `${path}.${attempts}`);
     const seconds = Math.round((performance.now() - started) / 1_000);
     if ((await readCheckout(root)).commit !== commit)
       throw new Error(`The commit changed while ${suite.name} was running, so its result was not recorded.`);
-    await writeFile(`${path}.tmp`, JSON.stringify({ commit, result, seconds, attempts } satisfies Result));
+    await writeFile(`${path}.tmp`, JSON.stringify({ commit, result, seconds, attempts, notes } satisfies Result));
     await rename(`${path}.tmp`, `${path}.json`);
     progress(`${suite.name}: ${result} after ${seconds} s`);
   }
 }
+
+const HEADER = ['| Suite | Result | Seconds | Attempts | Skips and retries |', '|---|---|---|---|---|'];
 
 /** The results as a Markdown table, and whether every suite has passed. */
 export async function summarize(
@@ -75,13 +85,14 @@ export async function summarize(
 ): Promise<{ readonly table: string; readonly isComplete: boolean }> {
   const results = await Promise.all(suites.map((suite) => readResult(checkout, suite)));
   const rows = suites.map(({ name }, index) => {
-    const { result = 'not run', seconds = '', attempts = '' } = results[index] ?? {};
-    return `| ${name} | ${result} | ${seconds} | ${attempts} |`;
+    const { result = 'not run', seconds = '', attempts = '', notes = [] } = results[index] ?? {};
+    const cell = notes.join('<br>').replaceAll('|', '\\|');
+    return `| ${name} | ${result} | ${seconds} | ${attempts} | ${cell} |`;
   });
   const passed = results.filter((one) => one?.result === 'passed').length;
   const total = `${passed} of ${suites.length} suites passed on commit ${checkout.commit}`;
   return {
-    table: ['| Suite | Result | Seconds | Attempts |', '|---|---|---|---|', ...rows, '', total].join('\n'),
+    table: [...HEADER, ...rows, '', total].join('\n'),
     isComplete: passed === suites.length,
   };
 }

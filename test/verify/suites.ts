@@ -26,7 +26,7 @@ export const listSuites = (): readonly Suite[] => [
     commands: [
       ['test/cluster/cli.ts', 'up', '--with', 's3'],
       ['test/cluster/cli.ts', 'install'],
-      ['--test', 'test/e2e/restricted/lifecycle.test.ts'],
+      ['test/runner/cli.ts', 'test/e2e/restricted/lifecycle.test.ts'],
     ],
     env: { ETCD_OPERATOR_IPV6: '1' },
   },
