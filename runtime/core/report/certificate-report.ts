@@ -1,9 +1,7 @@
 /**
  * Reports whether a cluster's certificates are usable, when the first one expires, and the progress of a CA rotation.
  */
-import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { clientServiceHost } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { currentCaRotation, describeCaRotation, findCertificateBlocker, takenCopy } from '../certificates/ca-change.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
@@ -17,6 +15,7 @@ import {
   trustedCAs,
 } from '../cluster/trust.ts';
 import { gatewayRemark, requiredCertificates } from './gateway-report.ts';
+import type { ReportedFields } from './status-fields.ts';
 
 /** The host that applications use if they cannot use the client Service. It is kept while the certificate is unread. */
 const fallbackHost = (s: ClusterState): string | undefined => {
@@ -61,16 +60,16 @@ export const certificatesCondition = (s: ClusterState): ConditionValue | undefin
 
 export const certificateStatus = (
   s: ClusterState,
-): Pick<EtcdQuorumStatus, 'caChange' | 'certificatesExpireAt' | 'clientCA' | 'clientHost'> => {
+): Pick<ReportedFields, 'caChange' | 'certificatesExpireAt' | 'clientCA' | 'clientHost'> => {
   const { certificates = [] } = s.observed;
   const first = firstToExpire(certificates);
   const clientCA = trustBundle(certificates.flatMap((one) => (one.role === 'server' ? trustedCAs(one) : [])));
   const change = currentCaRotation(s);
   const since = s.quorum?.status.caChange?.since ?? new Date(s.observed.now).toISOString();
-  return omitUndefined({
+  return {
     caChange: change === undefined ? undefined : { phase: change.phase, certificates: change.certificates, since },
     certificatesExpireAt: first === undefined ? undefined : new Date(first.notAfter).toISOString(),
     clientCA: clientCA === '' ? undefined : clientCA,
     clientHost: fallbackHost(s),
-  });
+  };
 };

@@ -24,6 +24,7 @@ import { buildLossStatus } from './loss.ts';
 import { placementCondition } from './placement.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
+import { pickDetails, pickEssentials, pickStepFields, type ReportedFields } from './status-fields.ts';
 import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
 
 /**
@@ -63,36 +64,28 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       PlacementHealthy: placementCondition(input),
     }),
   };
-  return {
-    ...omitUndefined({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),
+  // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
+  const lossTopic = about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about;
+  const { loss, survivors, snapshots, archive, furthest } = buildLossStatus(s, lossTopic);
+  const reported: ReportedFields = {
+    clusterID: s.clusterID,
+    clusterUID: before.clusterUID ?? quorum.controllerUID,
     phase,
     members: `${serving}/${replicas}`,
     readyMembers: serving,
-    ...omitUndefined({
-      version: runningVersions(s) ?? before.version,
-      downgradableTo: preparedMinor(s, quorum),
-      smallestVolumeSize: smallestUnexpandedSize(s),
-      leader: phase === 'Paused' ? undefined : leader,
-      voters: listMemberNames(s, false) ?? before.voters,
-      learners: listMemberNames(s, true) ?? before.learners,
-      bootstrap: before.bootstrap,
-      restored: before.restored,
-      backupSearch: before.backupSearch,
-      previousVolumes: previousVolumeNames(s, step),
-      writesBlockedAt: before.writesBlockedAt,
-      takingOver: currentRecord(s),
-      returning: before.returning,
-      restoring: before.restoring,
-      pastRestores: before.pastRestores,
-      operation: before.operation,
-      pastChanges: before.pastChanges,
-      surge: before.surge,
-      rebalancing: before.rebalancing,
-      growth: before.growth,
-    }),
-    // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
-    ...buildLossStatus(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
-    ...omitUndefined({ recovered: before.recovered, repairs: before.repairs, corruptMembers: before.corruptMembers }),
+    version: runningVersions(s) ?? before.version,
+    downgradableTo: preparedMinor(s, quorum),
+    smallestVolumeSize: smallestUnexpandedSize(s),
+    leader: phase === 'Paused' ? undefined : leader,
+    voters: listMemberNames(s, false) ?? before.voters,
+    learners: listMemberNames(s, true) ?? before.learners,
+    previousVolumes: previousVolumeNames(s, step),
+    takingOver: currentRecord(s),
+    loss,
+    survivors,
+    snapshots,
+    archive,
+    furthest,
     decision: {
       at: new Date(s.observed.now).toISOString(),
       rule,
@@ -100,45 +93,28 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       next: truncateMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
     },
     ...certificateStatus(s),
-    ...omitUndefined({ authEnabled: before.authEnabled, externalAccess: externalAccessStatus(s) }),
+    externalAccess: externalAccessStatus(s),
     observedGeneration: generation,
     conditions: buildConditions(before.conditions, s.observed.now, generation, values),
     conditionDetails: Object.entries(values).flatMap(([type, { details }]) =>
       details === undefined ? [] : [{ type, ...details }],
     ),
   };
+  return { ...pickStepFields(before), ...omitUndefined(reported) };
 };
 
 /** The fields whose change always justifies a write. */
 const essentialFields = (status: EtcdQuorumStatus) => ({
-  phase: status.phase,
-  clusterID: status.clusterID,
-  clusterUID: status.clusterUID,
-  downgradableTo: status.downgradableTo,
-  generation: status.observedGeneration,
+  ...pickEssentials(status),
   caChange: status.caChange === undefined ? undefined : [status.caChange.phase, status.caChange.certificates],
-  loss: status.loss,
-  previousVolumes: status.previousVolumes,
-  externalAccess: status.externalAccess,
-  survivors: status.survivors,
-  snapshots: status.snapshots,
-  archive: status.archive,
   conditions: (status.conditions ?? []).map(({ type, status: value, reason }) => [type, value, reason] as const),
 });
 
 /** The fields whose change justifies a write once the cluster has bootstrapped. */
 const detailFields = (status: EtcdQuorumStatus): unknown => ({
-  members: status.members,
-  version: status.version,
-  leader: status.leader,
-  voters: status.voters,
-  learners: status.learners,
+  ...pickDetails(status),
   // The revision changes with every write, so only its order of magnitude counts.
   takingOver: status.takingOver && { ...status.takingOver, revision: status.takingOver.revision?.length },
-  certificatesExpireAt: status.certificatesExpireAt,
-  smallestVolumeSize: status.smallestVolumeSize,
-  clientCA: status.clientCA,
-  clientHost: status.clientHost,
   // An absent list equals an empty one, so that an operator upgrade does not rewrite the status of healthy clusters.
   conditionDetails: status.conditionDetails ?? [],
   messages: (status.conditions ?? []).map(({ message }) => message),
@@ -150,7 +126,7 @@ const detailFields = (status: EtcdQuorumStatus): unknown => ({
  * controller writing the PodDisruptionBudget's name into the EtcdQuorum.
  */
 const urgentFields = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown => {
-  const { generation: _, conditions: all, ...rest } = essentialFields(status);
+  const { observedGeneration: _, conditions: all, ...rest } = essentialFields(status);
   return { ...rest, conditions: isBootstrapping ? all.filter(([type]) => type !== 'Available') : all };
 };
 
