@@ -4,6 +4,7 @@ const REFUSED_DATA =
 /**
  * Every reason used in conditions, Events, logs and metrics, with its meaning and the next step for the user. A reason
  * means the same wherever it appears. `kubectl etcd explain` prints these texts and replaces NAME with the member's name.
+ * reason-traits.ts declares how the code treats each one.
  */
 export const REASONS = {
   // Steady state
@@ -446,44 +447,3 @@ export const REASONS = {
 } as const;
 
 export type Reason = keyof typeof REASONS;
-
-/** Reasons for which a condition is temporarily False although nothing is wrong. */
-export const TRANSIENT_REASONS: ReadonlySet<string> = new Set([
-  'BackupPending',
-  'ArchivePending',
-  'CaChanging',
-] satisfies Reason[]);
-
-/** Reasons that only report a state. Every other reason has a remedy in `kubectl etcd explain`, which the compiler checks. */
-export type InformationalReason = Extract<
-  Reason,
-  | 'Serving'
-  | 'Accepted'
-  | 'Settled'
-  | 'QuorumHealthy'
-  | 'MembersSpread'
-  | 'PlacementUnknown'
-  | 'AdoptedInPlace'
-  | 'Removed'
-  | 'ChangeAbandoned'
-  | 'LeaderMoved'
-  | 'PolicyKept'
-  | 'CertificatesValid'
-  | 'AuthEnabled'
-  | 'AuthDisabled'
-  | 'PasswordChanged'
-  | 'UserReady'
-  | 'NothingExposed'
-  | 'ExternalServiceReady'
-  | 'ExternalServiceNotConfigured'
-  | 'DefragComplete'
-  | 'CertificatesIssued'
-  | 'RestoreGivenUp'
-  | 'SnapshotStored'
-  | 'Scheduled'
-  | 'ArchivePending'
-  | 'BackupFresh'
-  | 'BackupNotConfigured'
-  | 'ProofPassed'
-  | 'Paused'
->;

@@ -3,6 +3,7 @@
 import { secondBackup, secondScheduleName } from '../../api/backup/second.ts';
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
+import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -135,7 +136,7 @@ const scheduleHealth = (request: RunFunctionRequest, key: string): Condition =>
 
 /** A store that has merely stored nothing yet must not hide the failure of the other. */
 const severity = ({ status, reason }: Condition): number =>
-  status === 'True' ? 0 : status === 'Unknown' || reason === 'BackupPending' || reason === 'ArchivePending' ? 1 : 2;
+  status === 'True' ? 0 : status === 'Unknown' || hasTrait(reason, 'backupPending') ? 1 : 2;
 
 const backupHealthyCondition = (request: RunFunctionRequest, secondName: string | undefined): Condition => {
   const first = scheduleHealth(request, SCHEDULE_KEY);

@@ -2,6 +2,7 @@
 
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 import { LABELS } from '../../api/names.ts';
+import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { etcdUserName, type NamespacedName, userClusterRef, userSecretName } from '../../api/users.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -24,23 +25,6 @@ export type UserExplanation = UserStatus & {
   readonly meaning?: string;
   readonly actions: readonly Action[];
 };
-
-/** Reasons with which an EtcdUser stays not ready until somebody acts. */
-const NEEDS_ACTION = new Set<string>([
-  'AuthNotEnabled',
-  'ClusterNotFound',
-  'LoginUnsupported',
-  'NameTaken',
-  'NamespaceNotAllowed',
-  'PrefixNotAllowed',
-  'SecretIncomplete',
-  'SecretMissing',
-  'SecretNotLabelled',
-  'SecretTaken',
-  'SecretTooLarge',
-  'TooManyUsers',
-  'WriteRefused',
-] satisfies Reason[]);
 
 /**
  * Several reasons also occur on an EtcdCluster, where they have another remedy. Any reason that is not listed here is a
@@ -128,7 +112,7 @@ const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): reado
 
 const stateOf = ({ ready, problem }: UserStatus): State => {
   if (ready) return 'Healthy';
-  return NEEDS_ACTION.has(problem?.reason ?? '') ? 'NeedsAction' : 'Changing';
+  return hasTrait(problem?.reason ?? '', 'blocksUser') ? 'NeedsAction' : 'Changing';
 };
 
 /** A rejected spec either leaves the application working or means that it has lost its access. */

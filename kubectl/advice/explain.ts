@@ -2,6 +2,7 @@
 
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
+import { hasTrait } from '../../api/reason-traits.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isArchiveSuspended, observedArchive } from '../cluster/archive.ts';
@@ -156,16 +157,6 @@ const collectMemberProblems = ({ members = [], state, waitsFor, suspended }: Clu
   });
 };
 
-const LOST_DATA = new Set<string>([
-  'VolumeLost',
-  'VolumeEmpty',
-  'DataCorrupt',
-  'MemoryLost',
-  'ForeignData',
-  'ForeignIdentity',
-  'RevisionTooLow',
-] satisfies Reason[]);
-
 /** The member that the cluster's condition refers to. */
 const findAffectedMember = (cause: Cause, troubles: readonly MemberProblem[]): MemberProblem | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
@@ -178,17 +169,9 @@ const startsFromBackups = ({ quorum }: ObservedCluster): boolean => {
   return clusterID === undefined && (search?.source !== undefined || (spec?.backup !== undefined && !usesSource));
 };
 
-/** The failures of a restore that may mean that the current data has no backup either. */
-const BACKUP_GONE = new Set<string>([
-  'ArchiveDamaged',
-  'ArchiveTargetUnavailable',
-  'SnapshotDamaged',
-  'SnapshotMissing',
-] satisfies Reason[]);
-
 const restoreRemedy = ({ cause = '', purpose, command }: RestoreRemark, about: Subject, kubectl: Kubectl): Remedy => ({
   actions: [
-    ...(BACKUP_GONE.has(cause) ? takeSnapshot(about, kubectl) : []),
+    ...(hasTrait(cause, 'backupGone') ? takeSnapshot(about, kubectl) : []),
     ...(cause === ('AuthCredentialsRejected' satisfies Reason) ? resetRootPassword(about, kubectl) : []),
     { purpose, command: kubectl(command) },
   ],
@@ -225,7 +208,7 @@ const collectRemedies = (
   const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
   // During an upgrade the status lists both versions, as in 3.5.35-3.6.16.
   const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
-  const lost = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length;
+  const lost = troubles.filter(({ reason }) => hasTrait(reason, 'dataLost')).length;
   // A member that was already being replaced has no problem of its own, so the others can be fewer than a majority.
   const mostLostData = lost * 2 > members.length || (lost > 0 && lost === troubles.length);
   const about = {

@@ -4,7 +4,8 @@
  */
 
 import { LABELS } from '../../api/names.ts';
-import type { InformationalReason, Reason } from '../../api/reasons.ts';
+import type { ReasonWith } from '../../api/reason-traits.ts';
+import type { Reason } from '../../api/reasons.ts';
 import { ARCHIVE_GUIDE } from '../cluster/archive.ts';
 import {
   type ActionBuilder,
@@ -572,6 +573,5 @@ type Grouped = (typeof GROUPS)[number]['reasons'][number];
 const byReason = GROUPS.flatMap(({ reasons, ...remedy }: Group) => reasons.map((reason) => [reason, remedy] as const));
 
 /** Fails to compile if a reason is neither informational nor in one of the groups. */
-export const REMEDIES: Readonly<Record<Exclude<Reason, InformationalReason>, RemedyDefinition>> = Object.fromEntries(
-  byReason,
-) as Record<Grouped, RemedyDefinition>;
+export const REMEDIES: Readonly<Record<Exclude<Reason, ReasonWith<'informational'>>, RemedyDefinition>> =
+  Object.fromEntries(byReason) as Record<Grouped, RemedyDefinition>;

@@ -3,8 +3,8 @@
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { TRANSIENT_REASONS } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { pluralize } from '../../api/util/pluralize.ts';
 import { adoptedMembers } from './adopted.ts';
@@ -126,7 +126,7 @@ const findFailedAuxiliary = (conditions: Conditions): Condition | undefined =>
   AUXILIARY_CONDITIONS.map((type) => conditions.get(type)).find(
     (one) =>
       one?.reason === ('CrossplaneUnresponsive' satisfies Reason) ||
-      (one?.status === 'False' && !TRANSIENT_REASONS.has(one.reason)),
+      (one?.status === 'False' && !hasTrait(one.reason, 'transient')),
   );
 
 const NUMBERS = ['none', 'one', 'two', 'three', 'four'] as const;

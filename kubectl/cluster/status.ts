@@ -11,6 +11,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
+import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type AdoptedMember, adoptedMembers, isAdoptedInPlace } from './adopted.ts';
@@ -104,22 +105,6 @@ export type ClusterStatus = {
   readonly notShown: readonly NotShown[];
 };
 
-/** Member reasons that are normal or transient, and that the phase already describes. */
-const BENIGN_REASONS = new Set<string>([
-  'Serving',
-  'Creating',
-  'Starting',
-  'Proving',
-  'Learner',
-  'Restarting',
-  'Replacing',
-  'Leaving',
-  'Removed',
-  'Restoring',
-  'Paused',
-  'AdoptedInPlace',
-] satisfies Reason[]);
-
 const isPodReady = (pod: Pod): boolean =>
   pod.metadata?.deletionTimestamp === undefined &&
   pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
@@ -155,7 +140,7 @@ const buildMemberStatus = (
   const isContradicted =
     isRecorded && pods !== undefined && podName !== undefined && (pod === undefined || !isPodReady(pod));
   const reported =
-    ready === undefined || BENIGN_REASONS.has(ready.reason)
+    ready === undefined || hasTrait(ready.reason, 'memberNormal')
       ? undefined
       : causeOf({ ...ready, details: memberDetails(member, ready) });
   const problem = reported ?? (isContradicted ? staleStatusCause(podName, pod) : undefined);

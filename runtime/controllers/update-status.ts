@@ -4,6 +4,7 @@
  */
 
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
+import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
@@ -24,14 +25,6 @@ const MIN_UPDATE_INTERVAL_IN_OPERATION_MS = 20_000;
 /** Errors which mean that the reconcile acted on a stale read. The next reconcile reads the object again. */
 export const STALE_READ_ERRORS = ['Conflict', 'NotFound', 'AlreadyExists'] as const;
 export const STALE_READ_REQUEUE_MS = 100;
-/** The reasons for Degraded that concern the whole cluster rather than one member. */
-const CLUSTER_WIDE_REASONS = new Set<string>([
-  'BudgetTaken',
-  'ForeignMembers',
-  'HistoryGrowing',
-  'StatefulSetScaledUp',
-  'VolumesExist',
-] satisfies Reason[]);
 
 /** What earlier reconciles of the cluster have written. */
 export type StatusHistory = {
@@ -106,7 +99,7 @@ const recordClusterProblemEvents = (
   const reported = new Set([...history.reportedProblems].map((key) => key.split('/').at(-1)));
   const problems = new Map(
     conditions
-      .filter(({ type, reason }) => type === 'Stalled' || (type === 'Degraded' && CLUSTER_WIDE_REASONS.has(reason)))
+      .filter(({ type, reason }) => type === 'Stalled' || (type === 'Degraded' && hasTrait(reason, 'clusterWide')))
       .filter(({ status, reason }) => status === 'True' && !reported.has(reason))
       .map(({ reason, message = '' }) => [reason, message]),
   );

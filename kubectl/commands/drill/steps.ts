@@ -1,7 +1,9 @@
 /** What a drill does to its cluster, and what the client saw during each step. */
+
 import { DRILL_WRITE_INTERVAL_MS, type DrillSample } from '../../../api/drill.ts';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type DiskLatency, EMPTY_HISTORY, latestMemberMetrics, parseMetrics, recordSample } from '../ui/metrics.ts';
 import { DrillFailure, type ScratchCluster } from './scratch-cluster.ts';
@@ -19,8 +21,6 @@ export type DrillStep = {
 
 /** Continuous backup loses about a second. This leaves room for a slow store. */
 const MAX_LOSS_MS = 10_000;
-
-const PENDING: readonly string[] = ['BackupPending', 'ArchivePending'];
 
 /** @param disk is given the 99th percentile of the slowest member */
 export const drillSteps = (
@@ -83,7 +83,7 @@ export const drillSteps = (
         await cluster.deleteFromStore('one object');
         await cluster.waitFor('a snapshot, its restore test and the archive', async () => {
           const health = await cluster.condition('BackupHealthy');
-          if (health?.status === 'False' && !PENDING.includes(health.reason)) throw new DrillFailure(health);
+          if (health?.status === 'False' && !hasTrait(health.reason, 'backupPending')) throw new DrillFailure(health);
           const { backups } = (await kube.get(cluster.ref(resources.etcdclusters)))?.status ?? {};
           return health?.status === 'True' && backups?.lastProofResult === 'Passed';
         });

@@ -2,9 +2,10 @@
  * Builds the result of `policy`: which fields come from the spec and which from policies, and which limits are
  * violated.
  */
+
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
-import type { Reason } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Cause, type Condition, causeOf, type ExitCode, mergeConditions } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
@@ -112,8 +113,6 @@ const effectiveFields = ({ given }: Accepted, { spec, origins }: Effective): Eff
     });
 };
 
-const REFUSALS = new Set<string>(['PolicyRefused', 'PolicyBroken'] satisfies Reason[]);
-
 const complianceState = (
   condition: Condition | undefined,
   refusal: Cause | undefined,
@@ -154,7 +153,8 @@ export const buildPolicyReport = (
   const appliedPolicies = accepted?.given ?? [];
   const conditions = mergeConditions(etcdCluster, undefined);
   const condition = conditions.get('Accepted');
-  const refusal = condition?.status === 'False' && REFUSALS.has(condition.reason) ? causeOf(condition) : undefined;
+  const refusal =
+    condition?.status === 'False' && hasTrait(condition.reason, 'policyRefusal') ? causeOf(condition) : undefined;
   // Values from a policy may remain after it was deleted or stopped matching.
   const names = [...new Set([...(status.matched ?? []), ...appliedPolicies.map((applied) => applied.name)])];
   const policies = names.map((one) => {

@@ -1,7 +1,7 @@
 /** Builds the result of `replace`: whether a member can be replaced safely, and the progress of the replacement. */
 
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import type { Reason } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
@@ -89,15 +89,9 @@ const findBlocker = (
   return undefined;
 };
 
-/**
- * For these reasons the operator stops the member but keeps its volume, which may hold the data of another cluster or
- * member.
- */
-const REJECTED_DATA_REASONS = new Set<string>(['ForeignData', 'ForeignIdentity', 'RevisionTooLow'] satisfies Reason[]);
-
 const problemRemarks = (name: string, { reason, message }: Cause): string[] => [
   `${name} currently has a problem: ${reason}: ${message}`,
-  ...(REJECTED_DATA_REASONS.has(reason)
+  ...(hasTrait(reason, 'dataRefused')
     ? ['Its volume will be deleted. First make sure that no other cluster needs the data on it.']
     : []),
 ];

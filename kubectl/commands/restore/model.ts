@@ -10,7 +10,7 @@ import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION, GROUP, isClusterID } from '../../../api/names.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
-import type { Reason } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
@@ -114,7 +114,6 @@ const describePhases = (source: Source): Readonly<Record<string, string>> => ({
   Switching: 'Step 2 of 3: replacing the data. The cluster is unavailable for a few seconds',
   Joining: 'Step 3 of 3: adding the other members. The cluster is serving the restored data',
 });
-const PROGRESS_REASONS = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
 type ClusterRef = Pick<ObservedCluster, 'name' | 'namespace' | 'now' | 'quorum' | 'schedule' | 'etcdCluster'>;
 
@@ -195,7 +194,7 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
       ...rest,
     };
   }
-  const blockedText = reason === '' || PROGRESS_REASONS.has(reason) ? '' : ` ${reason}: ${message}.`;
+  const blockedText = reason === '' || hasTrait(reason, 'restoreProgress') ? '' : ` ${reason}: ${message}.`;
   const back = phase === 'Verifying' ? [{ purpose: 'to cancel the restore and keep the current data', command }] : [];
   return {
     ...buildReport(

@@ -8,7 +8,8 @@ import { type EventDetails, fromAnnotations } from '../../../api/event-details.t
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { REASONS, type Reason } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
+import { REASONS } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
@@ -41,21 +42,6 @@ export type ClusterTimeline = {
   readonly notShown: readonly NotShown[];
 };
 
-/** Events that get no entry, because a status record or another entry already covers them. */
-const COVERED_REASONS = new Set<string>([
-  'Serving',
-  'Proving',
-  'Settled',
-  'ChangeAbandoned',
-  'Restoring',
-  'RestoreVerifying',
-  'Recovering',
-  'BackupPending',
-  'ArchivePending',
-  'BackupFresh',
-  'Scheduled',
-] satisfies Reason[]);
-
 /**
  * Kubernetes aggregates identical events and keeps only the first and last timestamps. The scheduler sets both to null.
  */
@@ -70,20 +56,14 @@ type Occurrence = { readonly at: string; readonly event: Event };
 const readEventDetails = ({ metadata, message = '' }: Event): EventDetails =>
   fromAnnotations(metadata?.annotations) ?? legacyEventDetails(message);
 
-const START_REASONS = new Set<string>([
-  'Adding',
-  'Removing',
-  'Replacing',
-  'MemberListOrphan',
-  'TakingOver',
-] satisfies Reason[]);
-const END_REASONS = new Set<string>(['Settled', 'Removed', 'ChangeAbandoned'] satisfies Reason[]);
-
 /** Finds the next event that ends the same operation. */
 const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence): Occurrence | undefined => {
   const name = readEventDetails(event).operation;
   return occurrences.find(
-    (one) => one.at >= at && END_REASONS.has(one.event.reason ?? '') && readEventDetails(one.event).operation === name,
+    (one) =>
+      one.at >= at &&
+      hasTrait(one.event.reason ?? '', 'endsOperation') &&
+      readEventDetails(one.event).operation === name,
   );
 };
 
@@ -154,7 +134,7 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
     .toSorted((a, b) => a.at.localeCompare(b.at));
   return occurrences.flatMap((occurrence): Entry[] => {
     const { reason = '', message = '', type } = occurrence.event;
-    const operation = START_REASONS.has(reason) ? readEventDetails(occurrence.event).operation : undefined;
+    const operation = hasTrait(reason, 'startsOperation') ? readEventDetails(occurrence.event).operation : undefined;
     if (operation !== undefined) {
       const end = findEnd(occurrences, occurrence);
       if (isRecorded(changes, operation, occurrence.at, end?.at)) return [];
@@ -169,7 +149,9 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
       ];
     }
     const isCovered =
-      COVERED_REASONS.has(reason) || END_REASONS.has(reason) || covered.some((one) => message.endsWith(one));
+      hasTrait(reason, 'coveredInTimeline') ||
+      hasTrait(reason, 'endsOperation') ||
+      covered.some((one) => message.endsWith(one));
     const [first = '', last] = eventTimes(occurrence.event);
     // Repeated events produce one entry that spans from the first to the last.
     if (!Object.hasOwn(REASONS, reason) || isCovered || occurrence.at !== first) return [];

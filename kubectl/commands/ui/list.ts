@@ -1,6 +1,7 @@
 /** The page's cluster list: the state shown for each cluster, the order, the summary and the filter. */
 
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import type { State } from '../../cluster/health.ts';
@@ -13,16 +14,6 @@ export type DisplayState = State | 'Creating';
 
 export type ClusterRow = ClusterOverview & { readonly displayState: DisplayState };
 export type ClusterList = Omit<ClusterStatusList, 'items'> & { readonly items: readonly ClusterRow[] };
-
-/** Reasons that a normal bootstrap passes through. Any other reason, such as `Unschedulable`, is shown as a problem at once. */
-const BOOTSTRAP_REASONS = new Set<string>([
-  'Creating',
-  'Bootstrapping',
-  'Starting',
-  'Proving',
-  'Restoring',
-  'SpecChanged',
-] satisfies Reason[]);
 
 /** A cluster that has not bootstrapped by then may be stuck, for example because the operator is down. */
 const BOOTSTRAP_GRACE_MS = 10 * 60_000;
@@ -40,7 +31,7 @@ export const displayState = (
   const isOnTime =
     reason === ('NotReported' satisfies Reason)
       ? age < FIRST_STATUS_GRACE_MS
-      : BOOTSTRAP_REASONS.has(reason) && age < BOOTSTRAP_GRACE_MS;
+      : hasTrait(reason, 'normalBootstrap') && age < BOOTSTRAP_GRACE_MS;
   const isCreating =
     isOnTime &&
     (state === 'NotServing' || state === 'Unknown' || state === 'Changing') &&

@@ -8,26 +8,14 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdUser } from '../../../api/generated/etcduser.gen.ts';
+import { reasonsWith } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
 import { recordedChange } from '../../core/report/changes.ts';
-import { SEED_FAILURES } from '../../core/restore/seed-failures.ts';
 import { userCondition } from '../../core/users/status.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
-
-const RESTORE_FAILURES: readonly Reason[] = [
-  ...SEED_FAILURES,
-  'RestoreFailed',
-  'RestoreRefused',
-  'RestoreGivenUp',
-  'SnapshotNotComplete',
-  'PodRefused',
-  'NodeLost',
-  'QuorumLost',
-  'VolumeLost',
-];
 
 /**
  * prom-client samples event loop lag 100 times a second, which costs an idle controller more than all of its real work.
@@ -236,7 +224,7 @@ export const createMetrics = () => {
   // rate() and increase() miss the first event of a series that appears with the value 1.
   for (const outcome of ['applied', 'early', 'refused', 'vetoed', 'idle', 'failed']) metrics.passes.inc({ outcome }, 0);
   metrics.restores.inc({ outcome: 'Complete', reason: 'RestoreComplete' }, 0);
-  for (const reason of RESTORE_FAILURES) metrics.restores.inc({ outcome: 'Failed', reason }, 0);
+  for (const reason of reasonsWith('restoreFailure')) metrics.restores.inc({ outcome: 'Failed', reason }, 0);
   metrics.defrags.inc({ outcome: 'Complete', reason: 'DefragComplete' }, 0);
   metrics.defrags.inc({ outcome: 'Failed', reason: 'DefragFailed' }, 0);
   return metrics;

@@ -4,6 +4,7 @@
  */
 
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
+import { reasonsWith } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
@@ -34,13 +35,10 @@ const podName = (slot: Slot, incarnation: string): string => incarnationName(slo
 export const wasBegun = (slot: Slot, incarnation: string): boolean =>
   slot.member.recordedPod === podName(slot, incarnation);
 
-/** The reasons for which data is rejected until the user intervenes. */
-export const REFUSALS: readonly Reason[] = ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'];
-
 /** Why the data of this slot was rejected, if it was. Its Pod stays down until the user intervenes. */
 export const refusalOf = ({ member }: Slot): Reason | undefined =>
   member.status.phase === 'Failed'
-    ? REFUSALS.find((refusal) =>
+    ? reasonsWith('dataRefused').find((refusal) =>
         (member.status.conditions ?? []).some(({ type, reason }) => type === 'Ready' && reason === refusal),
       )
     : undefined;

@@ -3,11 +3,13 @@
  * composition function, and leaves once it has been ready for a while. Until then it gets every further change of that
  * policy at once, so a correction reaches the clusters that the mistake broke.
  */
+
 import type { ConditionType } from '../../../api/conditions.ts';
 import type { EtcdClusterStatus } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { JoinedAs } from '../../../api/policy-wave.ts';
-import { type Reason, TRANSIENT_REASONS } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
+import type { Reason } from '../../../api/reasons.ts';
 
 /** How long a cluster that was unhealthy anyway keeps its place if the change does not make it ready. */
 const UNHEALTHY_TIMEOUT_MS = 600_000;
@@ -58,7 +60,7 @@ const hasProblem = (cluster: WaveCluster): boolean =>
     .map((type) => conditionOf(cluster, type))
     .some(
       (found) =>
-        found?.status === 'False' && found.reason !== 'ReconcilePaused' && !TRANSIENT_REASONS.has(found.reason),
+        found?.status === 'False' && found.reason !== 'ReconcilePaused' && !hasTrait(found.reason, 'transient'),
     );
 
 /** A paused or suspended cluster restarts no member, so it says nothing about the change. */

@@ -4,6 +4,7 @@ import type { MemberDetails } from '../../../api/conditions.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
@@ -415,37 +416,6 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   return startingReport(s, slot, s.clusterID !== undefined && joined && !isJoining);
 };
 
-const PROBLEM_REASONS = new Set<string>([
-  'Unschedulable',
-  'VolumeNotProvisioned',
-  'VolumeNotGrown',
-  'ImagePullFailed',
-  'ContainerNotCreated',
-  'OtherContainerFails',
-  'NodeLost',
-  'NotAnswering',
-  'MemberSlow',
-  'TLSHandshakeFailed',
-  'OptionsRefused',
-  'OutOfMemory',
-  'VolumeEmpty',
-  'DataCorrupt',
-  'DataDiffers',
-  'VolumeFull',
-  'SpaceLow',
-  'SpaceExhausted',
-  'CorruptAlarm',
-  'CrashLooping',
-  'VersionUnsupported',
-  'ForeignData',
-  'ForeignIdentity',
-  'RevisionTooLow',
-  'MemoryLost',
-  'VolumeLost',
-  'VolumeCopied',
-  'ClusterSuspended',
-] satisfies Reason[]);
-
 /** The status to write, or undefined if no write is needed. */
 export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | undefined => {
   const { member, pod, incarnation } = slot;
@@ -463,7 +433,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     reported.reason !== 'Unschedulable' &&
     (reported.phase === 'Provisioning' || reported.phase === 'Restarting' || reported.phase === 'Learner');
   if (isTransient && before.phase === undefined) return undefined;
-  const wasProblem = old !== undefined && old.status === 'False' && PROBLEM_REASONS.has(old.reason);
+  const wasProblem = old !== undefined && old.status === 'False' && hasTrait(old.reason, 'memberProblem');
   if (isTransient && old?.status === 'False' && !wasProblem && before.phase !== 'Paused' && before.phase !== 'Pending')
     return undefined;
 

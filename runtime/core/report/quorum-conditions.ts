@@ -1,6 +1,7 @@
 /** Builds the conditions of an EtcdQuorum, with one function per condition type. */
 
 import type { ProjectedConditionType } from '../../../api/conditions.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
@@ -14,13 +15,13 @@ import { historyWarning } from '../cluster/history.ts';
 import { isHealthyVoter, isListed, isSuspended, majority } from '../cluster/state.ts';
 import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
-import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
+import { allPods, isTerminal } from '../pods/member-predicates.ts';
 import { measureAdopted, spaceExhausted } from '../repair/space.ts';
 import { scaledUpWarning } from '../takeover/report.ts';
 import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { mayGetNewNode } from './planned.ts';
-import { type Cause, EXTERNAL_DATA_REASONS, type StatusInput, summarizeProblems } from './status-input.ts';
+import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
 
 type State = StatusInput & Progress;
@@ -87,7 +88,7 @@ const available = (state: State): ConditionValue => {
   // Another operator's members may be serving clients, which this operator does not check.
   return {
     ...notReadyCause,
-    status: EXTERNAL_DATA_REASONS.has(notReadyCause.reason) && isServedByOthers(s) ? 'Unknown' : 'False',
+    status: hasTrait(notReadyCause.reason, 'dataElsewhere') && isServedByOthers(s) ? 'Unknown' : 'False',
   };
 };
 
@@ -108,7 +109,7 @@ const describeCurrentWait = ({ decision: { about, step }, notReadyCause }: State
   step.do !== 'Wait' ||
   about === 'MemberList' ||
   about === 'StartingMembers' ||
-  REFUSALS.includes(step.reason) ||
+  hasTrait(step.reason, 'dataRefused') ||
   notReadyCause.message.includes(step.message)
     ? ''
     : `; now: ${step.message}`;
@@ -168,30 +169,11 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
   return history === undefined ? undefined : { reason: 'HistoryGrowing', message: history };
 };
 
-/** The reasons of a new cluster that is only waiting for its search of the backups, or for other objects. */
-const UNBLOCKED_START: readonly Reason[] = ['Bootstrapping', 'Restoring', 'Creating', 'Paused', 'BootstrapRestarted'];
-
-/** The failures of an initial restore that no retry overcomes. */
-const STALLED_START: readonly Reason[] = [
-  'AuthCredentialsRejected',
-  'AuthRequiredNotConfigured',
-  'ArchiveDamaged',
-  'SnapshotDamaged',
-  'SnapshotFormatUnsupported',
-  'SnapshotHashMissing',
-  'SnapshotKeyMissing',
-  'SnapshotKeyUnusable',
-  'SnapshotNotEncrypted',
-  'SnapshotNotOpened',
-  'SnapshotTooNew',
-  'VolumeFull',
-];
-
 /** Why the initial restore of a new cluster is not progressing. No member exists yet that could report it. */
 const failingRestore = ({ s, decision: { about, step } }: StatusInput): Cause | undefined => {
   const { operation, conditions = [] } = s.quorum?.status ?? {};
   if (operation?.kind !== 'Restore') {
-    const isBlocked = about === 'RestoreAtStart' && 'message' in step && !UNBLOCKED_START.includes(step.reason);
+    const isBlocked = about === 'RestoreAtStart' && 'message' in step && !hasTrait(step.reason, 'normalBeforeRestore');
     return isBlocked ? step : undefined;
   }
   const began = Date.parse(operation.since);
@@ -223,13 +205,13 @@ const stalled = (state: State): ConditionValue => {
   const { about, step } = decision;
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
   const failing = failingRestore(state);
-  if (failing !== undefined && STALLED_START.includes(failing.reason)) return { ...failing, status: 'True' };
+  if (failing !== undefined && hasTrait(failing.reason, 'stallsBootstrap')) return { ...failing, status: 'True' };
   // A rejected expansion is retried, so the rule that asks for space is not reached.
   const full = step.do === 'GrowVolumes' && isListed(s) ? spaceExhausted.evaluate(s) : undefined;
   if (full?.do === 'AskHuman') return { ...full, status: 'True' };
   // Members that need manual action. With quorum, the controller replaces an unrecoverable member by itself.
   const stuck = problems.find(
-    ({ report }) => REFUSALS.includes(report.reason) || (phase === 'QuorumLost' && report.phase === 'Failed'),
+    ({ report }) => hasTrait(report.reason, 'dataRefused') || (phase === 'QuorumLost' && report.phase === 'Failed'),
   );
   if (stuck !== undefined) return { ...summarizeProblems([stuck], stuck.report.reason), status: 'True' };
   if (membershipChange?.reason === 'TakeoverConsent') return { ...membershipChange, status: 'True' };

@@ -2,6 +2,7 @@
 
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
@@ -33,14 +34,6 @@ export type StatusInput = {
   readonly unscheduled: readonly MemberProblem[];
 };
 
-/** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
-export const EXTERNAL_DATA_REASONS = new Set<string>([
-  'ForeignMembers',
-  'EtcdMemberMissing',
-  'TakeoverBlocked',
-  'TakeoverConsent',
-] satisfies Reason[]);
-
 /**
  * Whether this is a new voter that the kubelet has not yet reported as ready while the next member is being added.
  * Without this exception, the cluster would briefly be Degraded after each new member.
@@ -64,7 +57,7 @@ const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<Statu
   const { step, about } = decision;
   const { operation, bootstrap, phase } = s.quorum?.status ?? {};
   // The controller has created nothing for this cluster yet, although another operator may be serving its data.
-  if ('reason' in step && EXTERNAL_DATA_REASONS.has(step.reason)) return 'Pending';
+  if ('reason' in step && hasTrait(step.reason, 'dataElsewhere')) return 'Pending';
   // These steps write the status before the cluster ID or the reattached volumes have been observed.
   if (step.do === 'BeginReturn' || step.do === 'TakeBack') return 'Resuming';
   if (s.clusterID === undefined) {

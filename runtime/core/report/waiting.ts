@@ -1,6 +1,6 @@
 /** Determines whether a cluster matches its spec and, if not, why. */
 
-import type { Reason } from '../../../api/reasons.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
@@ -22,10 +22,7 @@ import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
-import { type Cause, EXTERNAL_DATA_REASONS, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
-
-/** Reasons for unreachable members. During quorum loss they only restate the loss itself. */
-const UNREACHABLE_REASONS = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
+import { type Cause, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
 
 const SLOW_JOIN_MS = 30_000;
 
@@ -205,14 +202,14 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
   const restore = restoreProgress(input);
   if (restore !== undefined) return restore;
   const wait = step.do === 'Wait' ? step : undefined;
-  if (wait !== undefined && EXTERNAL_DATA_REASONS.has(wait.reason)) return wait;
+  if (wait !== undefined && hasTrait(wait.reason, 'dataElsewhere')) return wait;
   // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
   const canRecover = about === 'Recovery' || recoveryAdvice(s) !== undefined;
   if (wait !== undefined && phase === 'QuorumLost' && canRecover) return wait;
   if (wait?.reason === 'DefragWaiting' && activeAlarms(s).length > 0) return wait;
   if (wait !== undefined && about === 'Certificates' && !isReconciled) return wait;
   if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
-  if (problem !== undefined && !(phase === 'QuorumLost' && UNREACHABLE_REASONS.has(problem.report.reason))) {
+  if (problem !== undefined && !(phase === 'QuorumLost' && hasTrait(problem.report.reason, 'memberUnreachable'))) {
     return summarizeProblems(problems, problem.report.reason);
   }
   if (unscheduled.length > 0 && phase !== 'Degraded' && phase !== 'QuorumLost')

@@ -10,6 +10,7 @@
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
@@ -37,29 +38,12 @@ const STARTUP_TIMEOUT_MS = 300_000;
 /** How many revisions the cluster may still use between verification and its last write. */
 const HEADROOM = REVISION_BUMP / 2n;
 
-/** Permanent failures. All others, such as connection errors to the store, are retried. */
-const PERMANENT_FAILURES: readonly Reason[] = [
-  'SnapshotDamaged',
-  'SnapshotHashMissing',
-  'SnapshotFormatUnsupported',
-  'SnapshotTooNew',
-  'SnapshotMissing',
-  'SnapshotNotOpened',
-  'SnapshotNotEncrypted',
-  'ArchiveTargetUnavailable',
-  'ArchiveDamaged',
-  'ArchiveOpen',
-  'AuthCredentialsRejected',
-  'AuthRequiredNotConfigured',
-  'VolumeFull',
-];
-
 /**
  * A missing key is permanent if the spec names no Secret, because the spec is immutable. Otherwise the user can add the
  * key to the Secret.
  */
 const isPermanent = (reason: Reason, source: RestoreSource): boolean =>
-  PERMANENT_FAILURES.includes(reason) ||
+  hasTrait(reason, 'endsRestore') ||
   (reason === 'SnapshotKeyMissing' && (source.is === 'unknown' || source.location.encryption === undefined));
 
 /**

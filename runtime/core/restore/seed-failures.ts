@@ -31,14 +31,6 @@ const REASONS_BY_PREFIX: Readonly<Record<string, Reason>> = {
 /** The reason for a store's error, or for the agent's rejection of a source. */
 export const sourceFailure = (cause: string): Reason => REASONS_BY_PREFIX[cause] ?? 'RestoreFailed';
 
-/** Every reason that {@link seedFailure} can return. */
-export const SEED_FAILURES: readonly Reason[] = [
-  ...Object.values(REASONS_BY_PREFIX),
-  'OutOfMemory',
-  'SecretMissing',
-  'SeedingFailed',
-];
-
 /** The message has the form `STEP ended with 1: Reason: …`. */
 const PREFIX = /^\S+ ended with \d+: ([A-Za-z]+): /;
 

@@ -1,6 +1,7 @@
 /** Seeds a member's volume from a survivor or a stored snapshot, and then starts the member. */
 
 import { incarnationName } from '../../../api/names.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
@@ -21,13 +22,6 @@ import { parseSeedReport, type SeedReport, seedPodName } from './seeding.ts';
 const SEED_RETRY_MS = 30_000;
 /** The retry delay for a bad snapshot, where a retry rarely helps and stores charge for every read. */
 const BAD_SNAPSHOT_RETRY_MS = 600_000;
-const BAD_SNAPSHOT_REASONS: readonly Reason[] = [
-  'SnapshotDamaged',
-  'SnapshotHashMissing',
-  'SnapshotFormatUnsupported',
-  'SnapshotNotEncrypted',
-  'ArchiveDamaged',
-];
 
 export type Seeded = { readonly slot: Slot; readonly incarnation: string };
 
@@ -97,7 +91,7 @@ export const awaitSeed = (
   const hint = messages.failing === undefined ? '' : `; ${messages.failing}`;
   if (isTerminal(seed)) {
     const reason = seedFailure(problem);
-    const requeueAfterMs = BAD_SNAPSHOT_REASONS.includes(reason) ? BAD_SNAPSHOT_RETRY_MS : SEED_RETRY_MS;
+    const requeueAfterMs = hasTrait(reason, 'badSnapshot') ? BAD_SNAPSHOT_RETRY_MS : SEED_RETRY_MS;
     const why = `Pod ${seed.name}: ${withoutRepeatedReason(problem ?? 'terminated without a report')}${hint}`;
     // Folding an archive can take longer than the delay, which would leave no time to report the failure.
     return s.observed.now - (seed.seed?.failedAt ?? seed.createdAt) < requeueAfterMs
