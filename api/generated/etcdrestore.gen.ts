@@ -546,6 +546,10 @@ export interface EtcdRestoreStatus {
    */
   phase?: EtcdRestorePhase;
   /**
+   * True if the restore was refused because the cluster that it confirms had already been replaced, as when Git applies it again after a rebuild. Health checks do not count this as a failure.
+   */
+  obsolete?: boolean;
+  /**
    * URI of the snapshot: s3://bucket/key or pvc://claim/path. For an archive, the target follows, as in ?revision=42.
    */
   uri?: string;

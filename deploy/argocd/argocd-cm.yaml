@@ -230,6 +230,9 @@ data:
     }
 
     local status = obj.status or {}
+    if status.obsolete then
+      return { status = "Healthy", message = "This restore is for an earlier cluster, and changed nothing" }
+    end
     for _, condition in ipairs(status.conditions or {}) do
       if condition.type == "Ready" then
         -- Some reasons are used both by a waiting restore and by one that can never start.

@@ -70,6 +70,7 @@ export const reconcileKeyRestore = async (
   const observed: KeysObserved = {
     now: ctx.clock.now(),
     generation: metadata.generation ?? 0,
+    createdAt: Date.parse(metadata.creationTimestamp ?? ''),
     keys,
     status,
     original: originalOf(restore),

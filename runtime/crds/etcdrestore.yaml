@@ -258,6 +258,11 @@ spec:
                     The cluster is untouched until Verifying ends, and unavailable during Switching. During Joining it
                     serves the restored data while the other members join. Failed means that it keeps its previous data.
                     A restore of keys has Writing instead of Switching and Joining, and may have written some if it fails.
+                obsolete:
+                  type: boolean
+                  description: >-
+                    True if the restore was refused because the cluster that it confirms had already been replaced, as when
+                    Git applies it again after a rebuild. Health checks do not count this as a failure.
                 uri: {type: string, description: 'URI of the snapshot: s3://bucket/key or pvc://claim/path. For an archive, the target follows, as in ?revision=42.'}
                 verified:
                   type: object

@@ -44,7 +44,8 @@ export const updateRestoreStatus = async (
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const old = before?.conditions?.find(({ type }) => type === 'Ready');
   const { phase } = status;
-  if (phase !== before?.phase && (phase === 'Complete' || phase === 'Failed') && ready?.reason !== 'Recreated') {
+  const isRepeated = ready?.reason === 'Recreated' || status.obsolete === true;
+  if (phase !== before?.phase && (phase === 'Complete' || phase === 'Failed') && !isRepeated) {
     ctx.onRestoreEnd?.(phase, ready?.reason ?? '');
   }
   if (ready === undefined || (ready.reason === old?.reason && phase === before?.phase)) return;
@@ -52,7 +53,7 @@ export const updateRestoreStatus = async (
   ctx.recordEvent(
     { kind: 'EtcdRestore', name, namespace, uid },
     {
-      type: phase === 'Failed' ? 'Warning' : 'Normal',
+      type: phase === 'Failed' && status.obsolete !== true ? 'Warning' : 'Normal',
       reason: ready.reason as Reason,
       message: ready.message ?? '',
       action: 'Restore',
@@ -117,6 +118,7 @@ export const reconcileRestore = async (
     now: ctx.clock.now(),
     uid: metadata.uid,
     generation: metadata.generation ?? 0,
+    createdAt: Date.parse(metadata.creationTimestamp ?? ''),
     clusterID: spec.clusterID,
     status,
     original: originalOf(restore),

@@ -91,6 +91,15 @@ describe('an EtcdRestore of keys', () => {
   const keys = { ...new Tally().result, clusterID: 'c1', revision: '9', sourceRevision: '4', created: 2 };
   const job = { uid: 'j', state: 'running', deleting: false };
   const preview = { keys: { prefixes: ['/'] } };
+
+  it('is obsolete if it was applied with a cluster that was rebuilt from a backup', () => {
+    const rebuilt = { ...quorum, status: { clusterID: 'c2', restored: { at: new Date(10).toISOString() } } };
+    const base = { now: 20, keys: { prefixes: ['/'], confirm }, status: {}, source, quorum: rebuilt };
+    const obsolete = (createdAt: number) =>
+      planKeyRestore({ ...base, createdAt } as unknown as KeysObserved).status?.obsolete;
+    assert.deepEqual([obsolete(5), obsolete(15)], [true, undefined]);
+  });
+
   for (const [name, change, expected] of [
     ['starts its Job', {}, 'Verifying RestoreVerifying CreateJob'],
     ['is for one cluster ID', { quorum: { ...quorum, status: { clusterID: 'c2' } } }, 'Failed RestoreRefused Wait'],

@@ -9,6 +9,7 @@ import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
+import { isObsolete } from '../restore/restores.ts';
 import type { JobStep, ObservedAgentJob } from '../snapshots/observed-job.ts';
 import type { SnapshotProgress } from '../snapshots/snapshot-plan.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
@@ -18,6 +19,7 @@ import type { KeysReport } from './job.ts';
 export type KeysObserved = {
   readonly now: Instant;
   readonly generation: number;
+  readonly createdAt: Instant;
   readonly keys: KeySelection;
   readonly status: EtcdRestoreStatus;
   /** Set if a backup tool has recreated this EtcdRestore. */
@@ -42,6 +44,7 @@ type State = {
   readonly reason: Reason;
   readonly message: string;
   readonly result?: KeyResult | undefined;
+  readonly obsolete?: true | undefined;
 };
 
 const RECHECK_MS = 1_000;
@@ -52,13 +55,15 @@ const pending = (reason: Reason, message: string): State => ({ phase: 'Pending',
 const isFinished = (phase: EtcdRestoreStatus['phase']): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** Why no Job can start. */
-const findBlocker = ({ keys, source, quorum, servingMembers, agentImage }: KeysObserved): State | undefined => {
+const findBlocker = (observed: KeysObserved): State | undefined => {
+  const { keys, createdAt, source, quorum, servingMembers, agentImage } = observed;
   if (quorum === undefined) return pending('ClusterNotFound', 'the EtcdCluster does not exist in this namespace');
   const { clusterID, restoring, takingOver } = quorum.status ?? {};
   if (clusterID === undefined) return pending('RestoreWaiting', 'the cluster has not bootstrapped yet');
   if (keys.confirm !== undefined && keys.confirm.clusterID !== clusterID) {
     const message = `spec.keys.confirm is for cluster ${keys.confirm.clusterID}, but the running cluster is ${clusterID}: preview the restore again`;
-    return { phase: 'Failed', reason: 'RestoreRefused', message };
+    const obsolete = isObsolete({ clusterID: keys.confirm.clusterID, createdAt }, quorum.status) || undefined;
+    return { phase: 'Failed', reason: 'RestoreRefused', message, obsolete };
   }
   if (source.is === 'unknown')
     return { phase: source.never ? 'Failed' : 'Pending', reason: source.reason, message: source.why };
@@ -148,7 +153,7 @@ export const planKeyRestore = (o: KeysObserved): { readonly status?: EtcdRestore
   // The Job's volume holds the decrypted data.
   if (isFinished(before.phase))
     return { step: job === undefined || job.deleting ? { do: 'Nothing' } : { do: 'DeleteJob', uid: job.uid } };
-  const [{ phase, reason, message, result }, step] = decide(o);
+  const [{ phase, reason, message, result, obsolete }, step] = decide(o);
   const at = new Date(now).toISOString();
   const status: EtcdRestoreStatus = {
     ...before,
@@ -157,6 +162,7 @@ export const planKeyRestore = (o: KeysObserved): { readonly status?: EtcdRestore
     ...omitUndefined({
       uri: source.is === 'known' ? source.uri : undefined,
       keyChanges: result,
+      obsolete,
       completionTime: isFinished(phase) ? at : undefined,
     }),
     observedGeneration: generation,

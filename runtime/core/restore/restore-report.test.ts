@@ -21,6 +21,7 @@ const observed = (status: Partial<EtcdQuorumStatus>, change: Partial<RestoreObse
   now: 0,
   uid: 'r1',
   generation: 1,
+  createdAt: 0,
   clusterID: 'c1',
   status: {},
   source: {
@@ -51,6 +52,28 @@ describe('the status of an EtcdRestore', () => {
       assert.doesNotMatch(message(observed({ ...restored, readyMembers })), /log in/);
     }
     assert.doesNotMatch(message(observed({ restoring: restoring(), authEnabled: true })), /log in/);
+  });
+
+  test('is obsolete only if it was applied again after its cluster had been replaced', () => {
+    const restored = { at: new Date(10).toISOString(), uri: 's3://b/k', revisionBefore: '1', revisionAfter: '2' };
+    const rebuilt = { clusterID: 'c3', restored };
+    const backupSearch = { parents: [{ clusterID: 'c1' }] } as NonNullable<EtcdQuorumStatus['backupSearch']>;
+    const replaced = { clusterID: 'c2', pastRestores: [{ ...past, restoreUID: 'r0', at: restored.at }] };
+    const recovered = [{ ...restored, id: 'x', lostClusterID: 'c1', clusterID: 'c2' }];
+    const cases: readonly [string, Partial<EtcdQuorumStatus>, createdAt: number, true | undefined][] = [
+      ['applied with a cluster that was rebuilt from a backup', rebuilt, 5, true],
+      ['applied after the rebuild, for the cluster of that backup', { ...rebuilt, backupSearch }, 15, true],
+      ['applied after the rebuild, with a mistyped ID', rebuilt, 15, undefined],
+      ['applied with a new, empty cluster', { clusterID: 'c3', backupSearch }, 5, undefined],
+      ['deleted and applied again', replaced, 15, true],
+      ['waiting while another restore replaced the cluster', replaced, 5, undefined],
+      ['applied after a recovery', { clusterID: 'c2', recovered }, 15, true],
+      ['waiting during a recovery', { clusterID: 'c2', recovered, restored }, 5, undefined],
+    ];
+    for (const [name, status, createdAt, obsolete] of cases) {
+      const of = observed(status, { createdAt });
+      assert.deepEqual([summary(of), restoreStatus(of)?.obsolete], ['Failed False RestoreRefused', obsolete], name);
+    }
   });
 
   test('reports what the restore is waiting for', () => {

@@ -14,13 +14,14 @@ import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { describePoint } from '../store/sources.ts';
-import { findClusterBlocker, findRestoreBlocker, type Restoring } from './restores.ts';
+import { findClusterBlocker, findRestoreBlocker, isObsolete, type Restoring } from './restores.ts';
 import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
 
 export type RestoreObserved = {
   readonly now: Instant;
   readonly uid: string;
   readonly generation: number;
+  readonly createdAt: Instant;
   /** The ID of the cluster whose data the user has agreed to replace. */
   readonly clusterID: string;
   readonly status: EtcdRestoreStatus;
@@ -233,6 +234,9 @@ export const restoreStatus = (observed: RestoreObserved): EtcdRestoreStatus | un
     ...before,
     ...recordedFields(observed),
     phase,
+    ...(phase === 'Failed' && reason === 'RestoreRefused' && isObsolete(observed, observed.quorum?.status)
+      ? { obsolete: true }
+      : {}),
     ...(isFinished(phase) ? { completionTime: at } : {}),
     observedGeneration: observed.generation,
     conditions: buildConditions(before.conditions, observed.now, observed.generation, {

@@ -76,6 +76,24 @@ export type Blocker = {
 const waits = (reason: Reason, why: string): Blocker => ({ reason, why, permanent: false });
 const refused = (why: string): Blocker => ({ reason: 'RestoreRefused', why, permanent: true });
 
+/**
+ * Whether a request for another cluster ID is left over from an earlier cluster, as in Git. A mistyped ID is not, and
+ * neither is a request that was still waiting when its cluster was replaced.
+ */
+export const isObsolete = (
+  { clusterID, createdAt }: Pick<ObservedRestore, 'clusterID' | 'createdAt'>,
+  { clusterID: running, restored, backupSearch, pastRestores = [], recovered = [] }: EtcdQuorumStatus = {},
+): boolean => {
+  if (running === undefined || running === clusterID) return false;
+  const replacement = [...pastRestores.filter(({ outcome }) => outcome === 'Complete'), ...recovered].find(
+    ({ lostClusterID }) => lostClusterID === clusterID,
+  );
+  if (replacement !== undefined) return createdAt > Date.parse(replacement.at);
+  // The search records only the last IDs of the data, but nobody can have meant an ID that did not exist yet.
+  const isParent = backupSearch?.parents?.some((parent) => parent.clusterID === clusterID) === true;
+  return restored !== undefined && (isParent || createdAt <= Date.parse(restored.at));
+};
+
 /** Why a restore cannot start, or undefined if it can. */
 export const findRestoreBlocker = (
   restore: Pick<ObservedRestore, 'uid' | 'clusterID' | 'source'>,

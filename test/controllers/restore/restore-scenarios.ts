@@ -244,9 +244,11 @@ export const restoreScenarios: readonly Scenario[] = [
       await harness.put('since', 'the restore');
       harness.remove(resources.etcdrestores, 'back');
       await harness.settled();
+      await harness.advance(1_000);
       harness.restore('back', KEY, clusterID);
       await harness.until(reached('Failed'), 'the reapplied restore is rejected');
       assert.equal(reasonOf(harness), 'RestoreRefused');
+      assert.equal(harness.restores[0]?.status?.obsolete, true);
       await harness.settled();
       assert.equal(await harness.read('since'), 'the restore');
     },

@@ -15,3 +15,7 @@ tests:
       status: Degraded
       message: "spec.clusterID is cdf818194e3a8c32, but the running cluster is 31c27607f628594f: to replace its data, create another EtcdRestore with that ID; the cluster is untouched"
     inputPath: testdata/refused.yaml
+  - healthStatus:
+      status: Healthy
+      message: This restore is for an earlier cluster, and changed nothing
+    inputPath: testdata/obsolete.yaml
