@@ -64,7 +64,7 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
   // Members must still be repaired if these CRDs are missing. Crossplane provides the first.
   const requiredCaches = watches.filter((cache) => cache !== caches.claims && cache !== caches.policies);
 
-  const { ctx, secrets, userSecrets, userCertificates, close } = await createDependencies(own, caches);
+  const { ctx, secrets, userSecrets, storeSecrets, userCertificates, close } = await createDependencies(own, caches);
   const { clock } = ctx;
   const backupMetrics = createBackupMetrics(metrics.registry);
   registerArchiveMetrics(metrics.registry, ctx.archives);
@@ -117,6 +117,7 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
         enqueue('users', cluster);
       });
       userSecrets.onChange((subscriber) => enqueue('users', clusterOfSubscriber(subscriber)));
+      storeSecrets.onChange((cluster) => enqueue('claims', cluster));
       userCertificates.onChange((cluster) => enqueue('users', cluster));
       enqueueOnChanges(caches, enqueue);
       if (shard.index > 0) return;

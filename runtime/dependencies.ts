@@ -81,6 +81,7 @@ export const createDependencies = async (
   const onIncident = ({ resource, what }: WatchIncident): void => metrics.watchIncidents.inc({ resource, what });
   const secrets = createNamedSecrets({ kube, onIncident });
   const userSecrets = createNamedSecrets({ kube, onIncident });
+  const storeSecrets = createNamedSecrets({ kube, onIncident });
   const userCertificates = createUserCertificates({ kube, clock, onIncident });
   const archives = new Map<string, ArchiveMemory>();
   const hashCheck = createHashCheck(clock.elapsed, {
@@ -105,6 +106,7 @@ export const createDependencies = async (
     },
     secrets,
     userSecrets,
+    storeSecrets,
     userCertificates,
     observeUserSecrets: userCertificates.observe,
     generatePassword: () => randomBytes(20).toString('hex'),
@@ -138,8 +140,9 @@ export const createDependencies = async (
   };
 
   const close = async (): Promise<void> => {
-    await Promise.all([events.flush(), tracing?.close(), secrets.stop(), userSecrets.stop(), userCertificates.stop()]);
+    const stopped = [secrets, userSecrets, storeSecrets, userCertificates].map((watches) => watches.stop());
+    await Promise.all([events.flush(), tracing?.close(), ...stopped]);
     etcd.close();
   };
-  return { ctx, secrets, userSecrets, userCertificates, close };
+  return { ctx, secrets, userSecrets, storeSecrets, userCertificates, close };
 };

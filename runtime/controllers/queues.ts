@@ -13,9 +13,10 @@ import { createWorkQueue, type Work, type WorkOutcome, type WorkQueue } from './
 import { forgetCluster } from './memory.ts';
 import { createReconciler } from './reconcile.ts';
 import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
-import { type LastSnapshotContext, reconcileLastSnapshot } from './snapshots/last-snapshots.ts';
+import { reconcileLastSnapshot } from './snapshots/last-snapshots.ts';
 import { reconcileSchedule, type ScheduleContext } from './snapshots/schedules.ts';
 import { reconcileSnapshot } from './snapshots/snapshots.ts';
+import type { LastSnapshotContext } from './snapshots/store-secrets.ts';
 import { createStatusCorrector } from './stale-status.ts';
 import type { UserContext } from './users/apply.ts';
 import { createUserReconciler } from './users/users.ts';

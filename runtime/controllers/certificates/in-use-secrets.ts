@@ -38,7 +38,11 @@ export const writeInUseSecret = async (
     ctx,
     observed,
     signal,
-  }: { readonly ctx: ControllerContext; readonly observed: Observed; readonly signal: AbortSignal },
+  }: {
+    readonly ctx: Pick<ControllerContext, 'kube' | 'secrets'>;
+    readonly observed: Pick<InUse, 'namespace' | 'cluster'> & { readonly quorum?: InUse['quorum'] | undefined };
+    readonly signal: AbortSignal;
+  },
   contents: Pick<InUse, 'purpose' | 'data' | 'annotations'>,
 ): Promise<void> => {
   const { namespace, cluster, quorum } = observed;

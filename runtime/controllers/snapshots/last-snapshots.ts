@@ -1,5 +1,4 @@
 /** Reconciles EtcdClusters to ensure that a cluster's data is not deleted before a last snapshot is stored. */
-import { secondScheduleName } from '../../../api/backup/second.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -17,20 +16,13 @@ import {
 import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
 import { findOwnArchive } from '../../core/store/sources.ts';
 import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';
-import {
-  BLOCKED_RECHECK_MS,
-  CONFLICT_RETRY_MS,
-  type SnapshotContext,
-  snapshotKind,
-  tryWrite,
-} from './snapshot-jobs.ts';
+import { BLOCKED_RECHECK_MS, CONFLICT_RETRY_MS, snapshotKind, tryWrite } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
+import { type LastSnapshotContext, lastSnapshotDestination, syncStoreSecrets } from './store-secrets.ts';
 
-export type LastSnapshotContext = SnapshotContext & {
-  readonly caches: { readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
-};
+const REJECTED_COPY_RETRY_MS = 300_000;
 
 const deletionPolicy = (
   { metadata }: Stored<EtcdCluster>,
@@ -73,10 +65,6 @@ const observeEtcdCluster = async (
   const key = clusterKey({ namespace, name });
   const members = caches.members.byIndex(key);
   const cluster = observedCluster(ctx, namespace, name);
-  const schedule = caches.schedules
-    .byIndex(key)
-    .filter(({ metadata }) => metadata.name !== secondScheduleName(name))
-    .find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid));
   const snapshot = caches.snapshots.get(namespace, lastSnapshotName(name, uid));
   const held = finalizers.includes(LAST_SNAPSHOT_FINALIZER);
   const deletion = deletionPolicy(etcdCluster, members);
@@ -88,7 +76,7 @@ const observeEtcdCluster = async (
     deletion,
     declined: annotations[ANNOTATIONS.skipLastSnapshot] !== undefined,
     namespaceTerminating: held && deletion !== undefined && (await isTerminating(ctx, namespace, signal)),
-    destination: schedule?.spec.destination,
+    destination: lastSnapshotDestination(ctx, etcdCluster),
     losesData: members.length === 0 ? undefined : members.some(({ spec }) => losesData(spec.storage)),
     members: stateOf(cluster),
     openArchive: observeOpenArchive(ctx, { namespace, name }),
@@ -152,7 +140,10 @@ export const reconcileLastSnapshot = async (
   signal: AbortSignal,
 ): Promise<number | undefined> => {
   const etcdCluster = ctx.caches.claims.get(namespace, name);
-  if (etcdCluster === undefined) return undefined;
+  if (etcdCluster === undefined) {
+    ctx.storeSecrets.forget(clusterKey({ namespace, name }));
+    return undefined;
+  }
   const { step, event } = planLastSnapshot(await observeEtcdCluster(ctx, etcdCluster, signal));
   const { uid, finalizers = [] } = etcdCluster.metadata;
   const emitEvent = (): void => {
@@ -161,7 +152,9 @@ export const reconcileLastSnapshot = async (
   };
   switch (step.do) {
     case 'Nothing':
-      return undefined;
+      return (await syncStoreSecrets(ctx, { namespace, name }, signal)) === 'rejected'
+        ? REJECTED_COPY_RETRY_MS
+        : undefined;
     case 'Wait':
       emitEvent();
       return step.recheckMs;

@@ -9,6 +9,7 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { readOtherHistory } from '../../core/archiver/reports.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import { ancestryOf } from '../../core/histories/ancestry.ts';
+import { lastSnapshotName } from '../../core/snapshots/last-snapshot.ts';
 import { recordedResult } from '../../core/snapshots/recorded-result.ts';
 import {
   AGENT_PORT,
@@ -47,6 +48,7 @@ import {
   tryWrite,
   writeStatus,
 } from './snapshot-jobs.ts';
+import { type LastSnapshotContext, syncStoreSecrets } from './store-secrets.ts';
 
 const SNAPSHOT_CONTAINERS: OwnContainers = { init: [], main: 'snapshot' };
 
@@ -229,7 +231,7 @@ const deleteLingeringJob = async (
 
 /** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileSnapshot = async (
-  ctx: SnapshotContext,
+  ctx: LastSnapshotContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
@@ -248,12 +250,17 @@ export const reconcileSnapshot = async (
   if (status !== undefined && !(await tryWrite(updateSnapshotStatus(ctx, snapshot, status, signal))))
     return CONFLICT_RETRY_MS;
   if (step.do !== 'CreateJob') return executeJobStep(ctx, { namespace, name: snapshotJobName(name) }, step, signal);
+  const cluster = observed.spec.clusterRef.name;
+  // Even originals that still exist are not used, because the prune may reach them while the Pod starts.
+  const isLast = name === lastSnapshotName(cluster, step.clusterUID);
+  const copy = isLast ? await syncStoreSecrets(ctx, { namespace, name: cluster }, signal) : undefined;
   const options = {
     namespace,
     name,
     uid: observed.uid,
-    cluster: observed.spec.clusterRef.name,
+    cluster,
     destination: step.destination,
+    storeSecrets: copy === 'rejected' ? undefined : copy,
     sources: step.sources,
     clusterID: step.clusterID,
     clusterUID: step.clusterUID,

@@ -16,6 +16,7 @@ import { storeAccess } from '../store/stores.ts';
 import { agentJob } from './agent-job.ts';
 import { mountMemberSecrets } from './member-access.ts';
 import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
+import { type StoreSecretsCopy, withCopiedSecrets } from './store-secrets.ts';
 
 /** Label on an EtcdSnapshot with the name of the EtcdSnapshotSchedule that created it. */
 export const SCHEDULE_LABEL = LABELS.schedule;
@@ -61,6 +62,8 @@ export type SnapshotJobOptions = {
   readonly uid: string;
   readonly cluster: string;
   readonly destination: StoreLocation;
+  /** Replaces the Secrets that the destination refers to. */
+  readonly storeSecrets?: StoreSecretsCopy | undefined;
   readonly sources: readonly ObservedSource[];
   readonly clusterID: string;
   readonly clusterUID: string;
@@ -74,7 +77,8 @@ export type SnapshotJobOptions = {
 };
 
 export const snapshotJob = (options: SnapshotJobOptions): Job => {
-  const store = storeAccess(options.destination, false, options.installation);
+  const access = storeAccess(options.destination, false, options.installation);
+  const store = options.storeSecrets === undefined ? access : withCopiedSecrets(access, options.storeSecrets);
   const request: SnapshotRequest = {
     snapshot: { name: options.name, uid: options.uid },
     cluster: {

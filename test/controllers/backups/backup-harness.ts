@@ -14,10 +14,7 @@ import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER, ROLE_VOTER } from '
 import { computeScheduleTimes } from '../../../runtime/adapters/calendar.ts';
 import { type Cache, clusterKey } from '../../../runtime/controllers/context.ts';
 import { hasTerminated } from '../../../runtime/controllers/observe/helper-pods.ts';
-import {
-  type LastSnapshotContext,
-  reconcileLastSnapshot,
-} from '../../../runtime/controllers/snapshots/last-snapshots.ts';
+import { reconcileLastSnapshot } from '../../../runtime/controllers/snapshots/last-snapshots.ts';
 import {
   reconcileSchedule,
   type ScheduleContext,
@@ -25,12 +22,14 @@ import {
 } from '../../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { reconcileSnapshot } from '../../../runtime/controllers/snapshots/snapshots.ts';
+import type { LastSnapshotContext } from '../../../runtime/controllers/snapshots/store-secrets.ts';
 import { SNAPSHOT_OF_LABEL } from '../../../runtime/core/snapshots/agent-job.ts';
 import type { ProofReport } from '../../../runtime/core/snapshots/proof-plan.ts';
 import type { AgentReport } from '../../../runtime/core/snapshots/snapshot-plan.ts';
 import { DEFAULT_INSTALLATION } from '../../../runtime/core/store/installation.ts';
 import { artifactKey, type SnapshotManifest } from '../../../runtime/core/store/manifest.ts';
 import { type Kube, type KubeObject, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
+import type { SecretView } from '../../../runtime/ports/secrets.ts';
 import { kubeInProcess } from '../../fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../fakes/fake-kube-store.ts';
 
@@ -91,8 +90,22 @@ export const createBackupHarness = (start: string) => {
   const byClusterRef = ({ spec }: Stored<EtcdSnapshot> | Stored<EtcdSnapshotSchedule>) => spec.clusterRef.name;
   const podsWith = (label: string) =>
     list(resources.pods).filter(({ metadata }) => metadata.labels?.[label] !== undefined);
+  const secretView = (namespace: string, name: string): SecretView => {
+    const secret = cache(resources.secrets, byLabel).get(namespace, name);
+    return secret === undefined ? { is: 'absent' } : { is: 'there', secret };
+  };
+  const watchedSecrets = new Map<string, readonly string[]>();
   const ctx: ScheduleContext & LastSnapshotContext = {
     kube,
+    storeSecrets: {
+      follow: async (cluster, namespace, names) => {
+        watchedSecrets.set(cluster, names);
+        return new Map(names.map((name) => [name, secretView(namespace, name)]));
+      },
+      get: secretView,
+      keep: () => undefined,
+      forget: (cluster) => void watchedSecrets.delete(cluster),
+    },
     secrets: { get: () => ({ is: 'absent' }), keep: () => undefined },
     clock: { now: () => now } as ScheduleContext['clock'],
     log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
@@ -281,7 +294,7 @@ export const createBackupHarness = (start: string) => {
       for (const { metadata } of list(kind as Resource<KubeObject>)) due.set(`${kind.plural} ${metadata.name}`, now);
   };
 
-  /** Creates an in-memory EtcdCluster that owns the schedule. */
+  /** Creates an in-memory EtcdCluster that owns the schedule and the EtcdQuorum. */
   const etcdCluster = (): void => {
     const metadata = { name: CLUSTER, namespace: NAMESPACE };
     const owner = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec: { version: '3.6.16' } };
@@ -306,6 +319,8 @@ export const createBackupHarness = (start: string) => {
     const schedule = store.get({ resource: scheduleKind, namespace: NAMESPACE, name: 'backup' });
     assert.ok(schedule !== undefined);
     store.put(scheduleKind, { ...schedule, metadata: { ...schedule.metadata, ownerReferences } });
+    const quorum = store.get({ resource: resources.etcdquorums, ...metadata });
+    store.put(resources.etcdquorums, { ...quorum, metadata: { ...quorum?.metadata, ownerReferences } } as never);
     enqueueAll();
   };
 
@@ -323,6 +338,16 @@ export const createBackupHarness = (start: string) => {
       );
       enqueueAll();
     },
+    /** Creates or replaces a Secret, or deletes it if there is no `data`. */
+    setSecret: (name: string, data?: Record<string, string>) => {
+      if (data === undefined) store.delete({ resource: resources.secrets, namespace: NAMESPACE, name });
+      else store.put(resources.secrets, { metadata: { name, namespace: NAMESPACE }, data });
+      enqueueAll();
+    },
+    get secrets() {
+      return list(resources.secrets);
+    },
+    watchedSecrets,
     deleteSnapshot: (name: string) => {
       store.delete({ resource: snapshotKind, namespace: NAMESPACE, name });
       enqueueAll();
