@@ -90,8 +90,12 @@ test('Flux reports a failed snapshot or restore only with the expressions', asyn
   assert.deepEqual([restores.refused, restores.complete], [failed, complete]);
 });
 
-test('with the expressions, Flux waits until an EtcdUser is ready', async () => {
+test('an obsolete restore does not fail the health check', async () => {
+  assert.equal((await evaluateFixtures('EtcdRestore')).obsolete?.expressed, 'Current');
+});
+
+test('with the expressions, Flux waits until an EtcdUser is ready, unless its cluster is paused', async () => {
   const verdicts = await evaluateFixtures('EtcdUser');
   const current = Object.keys(verdicts).filter((file) => verdicts[file]?.expressed === 'Current');
-  assert.deepEqual(current, ['ready']);
+  assert.deepEqual(current, ['paused', 'ready']);
 });
