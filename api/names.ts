@@ -140,7 +140,10 @@ export const ANNOTATIONS = {
   clusterUID: `${GROUP}/cluster-uid`,
   /** On a volume: the etcd cluster ID in hex. One of four records which show that the cluster has bootstrapped. */
   clusterID: `${GROUP}/cluster-id`,
-  /** On a volume: its member's namespace. Backup tools preserve it, so it distinguishes a copy from the original. */
+  /**
+   * On a volume and a Secret of type {@link IN_USE_TYPE}: its cluster's namespace. Backup tools preserve it, so it
+   * distinguishes a copy from the original.
+   */
   namespace: `${GROUP}/namespace`,
   /**
    * On a volume: the class and size that it was created with. Before bootstrap completes, a change recreates the

@@ -49,7 +49,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   persistentvolumeclaims: [...WATCHED, 'create', 'patch', 'delete'],
   'pods/resize': ['patch'],
   poddisruptionbudgets: [...WATCHED, 'create', 'patch', 'delete'],
-  // Delete is for changing owners under OwnerReferencesPermissionEnforcement.
+  // Delete is for copied Secrets, and for changing owners under OwnerReferencesPermissionEnforcement.
   secrets: ['list', 'watch', 'create', 'patch', 'delete'],
   events: ['create', 'list', 'patch'],
 };

@@ -114,8 +114,8 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
-  # With the OwnerReferencesPermissionEnforcement admission plugin, as on OpenShift, changing an object's owners requires
-  # permission to delete it. The controller never deletes a Secret, and secret-policy.yaml denies it.
+  # To delete those Secrets in a copy of a namespace; secret-policy.yaml denies it for all others. With the
+  # OwnerReferencesPermissionEnforcement admission plugin, as on OpenShift, changing their owners requires it too.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [delete]

@@ -5,7 +5,8 @@
 # The one exception is Secrets that cert-manager issued for a cluster, identified by a label from their Certificate. The
 # controller may change only their owners, so that they are deleted with their EtcdCluster.
 #
-# It may not delete any Secret. RBAC grants that verb only because some API servers require it for changing owners.
+# It deletes these Secrets when they were copied from another namespace. It may delete no others, and no in-use Secret
+# that records its own namespace.
 #
 # The policy identifies the controller by its ServiceAccount name, in any namespace.
 apiVersion: admissionregistration.k8s.io/v1
@@ -52,8 +53,12 @@ spec:
         !('etcd-operator.cozystack.io/user' in oldObject.metadata.labels) ||
         oldObject.metadata.labels['etcd-operator.cozystack.io/user'] == object.metadata.labels['etcd-operator.cozystack.io/user'])
   validations:
-    - expression: request.operation != 'DELETE'
-      message: the controller may not delete Secrets
+    - expression: >-
+        request.operation != 'DELETE' || oldObject.type == 'etcd-operator.cozystack.io/user' ||
+        oldObject.metadata.?labels[?'etcd-operator.cozystack.io/certificate'].hasValue() ||
+        oldObject.type == 'etcd-operator.cozystack.io/in-use' &&
+        oldObject.metadata.?annotations[?'etcd-operator.cozystack.io/namespace'].orValue('') != request.namespace
+      message: the controller may not delete Secrets, except copies of those that it wrote or had issued
     - expression: >-
         object == null || variables.onlyOwners || variables.forUser ||
         object.type == 'etcd-operator.cozystack.io/in-use' &&

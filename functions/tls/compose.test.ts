@@ -575,6 +575,16 @@ describe('the connection ConfigMap', () => {
     assert.equal(next(data, quorum({ clientCA: CA })).endpoints, HTTPS);
   });
 
+  test('keeps no address of a ConfigMap that was copied from another namespace', () => {
+    const next = (data: object) =>
+      connection({ tls: OWN, status: running, observed: { connection: { data }, quorum: { status: {} } } }).data;
+    const copied = { endpoints: 'https://demo-client.production.svc:2379', 'ca.crt': CA };
+    assert.deepEqual(next(copied), { endpoints: HTTPS, 'ca.crt': CA });
+    const emptied = next({ ...copied, externalEndpoints: 'https://etcd.example.com:2379' });
+    assert.deepEqual(emptied, { endpoints: HTTPS, externalEndpoints: '', 'ca.crt': CA });
+    assert.deepEqual(next(emptied), { endpoints: HTTPS, 'ca.crt': CA });
+  });
+
   test('keeps the http URL for a running cluster until every member serves TLS', () => {
     const environment = { tls: OWN, status: running };
     assert.equal(connection({ ...environment, observed: { quorum: quorum({}) } }).data.endpoints, HTTP);

@@ -22,8 +22,13 @@ export const connection = (request: RunFunctionRequest, cluster: Cluster): Resou
   const reported = observedQuorum(request)?.status?.clientCA;
   const known = isNonEmptyString(reported) ? reported : before[TLS_FILES.ca];
   const ca = wantsTls && isNonEmptyString(known) ? known : undefined;
+  const url = URL.parse(String(before.endpoints));
+  // A backup tool may have restored the ConfigMap from another namespace.
+  const isCopy = url !== null && !url.hostname.endsWith(`.${cluster.namespace}.svc`);
   // The host depends on the same certificate, so it is kept along with the CA.
-  const kept = ca !== undefined && ca !== reported ? URL.parse(String(before.endpoints))?.host : undefined;
+  const kept = ca !== undefined && ca !== reported && !isCopy ? url?.host : undefined;
+  // Omitting the key would not remove it, because Crossplane does not own the fields of a restored object.
+  const withdrawn = isCopy && before.externalEndpoints !== undefined ? '' : undefined;
   const host = kept ?? clientAddress(cluster.name, cluster.namespace, observedQuorum(request)?.status);
   // While TLS is being enabled, only some members serve it. The URL changes once all of them do.
   const encrypted = wantsTls && (ca !== undefined || !hasFinishedBootstrap(observedQuorum(request), cluster));
@@ -38,7 +43,7 @@ export const connection = (request: RunFunctionRequest, cluster: Cluster): Resou
       },
       data: {
         endpoints: `${encrypted ? 'https' : 'http'}://${host}`,
-        ...omitUndefined({ externalEndpoints: externalEndpoint(request, cluster) }),
+        ...omitUndefined({ externalEndpoints: externalEndpoint(request, cluster) ?? withdrawn }),
         ...(ca === undefined ? {} : { [TLS_FILES.ca]: ca }),
       },
     } satisfies ConfigMap,

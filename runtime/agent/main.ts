@@ -27,6 +27,7 @@ import { checkCommand } from './restore/check-data.ts';
 import { fetchCommand } from './restore/fetch-command.ts';
 import { placeData, wasPlaced } from './restore/place-data.ts';
 import { compareRestored, fetchToProve, runAndReport } from './restore/prove-snapshot.ts';
+import { withRootToken, writeTokenKey } from './restore/root-token.ts';
 import { sendCommand } from './snapshot/send-snapshot.ts';
 import { snapshotCommand } from './snapshot/snapshot-command.ts';
 
@@ -68,8 +69,10 @@ program
   .description("copy a survivor's data directory, without writing to the survivor's volume")
   .requiredOption('--from <directory>', "the survivor's etcd data directory")
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
-  .action(async ({ from, work }: { from: string; work: string }) => {
+  .option('--reset-root-password', 'write the token key that "save" needs for the same option')
+  .action(async ({ from, work, resetRootPassword }: { from: string; work: string; resetRootPassword?: true }) => {
     printJson({ copied: from, ...(await copyData(from, work)) });
+    if (resetRootPassword === true) await writeTokenKey(work);
   });
 
 program
@@ -78,8 +81,17 @@ program
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
   .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .requiredOption('--cluster-id <hex>', 'ID of the cluster that the data must belong to')
-  .action(async ({ endpoint, work, clusterId: wanted }: { endpoint: string; work: string; clusterId: string }) => {
+  .option('--reset-root-password', 'set the password from the environment if the data has another one')
+  .action(async (options: { endpoint: string; work: string; clusterId: string; resetRootPassword?: true }) => {
+    const { endpoint, work, clusterId: wanted, resetRootPassword } = options;
     const { ETCD_USERNAME: username, ETCD_PASSWORD: password } = process.env;
+    if (resetRootPassword === true && password !== undefined) {
+      const reset = async (root: EtcdMemberClient): Promise<void> => {
+        if ((await root.checkPassword('root', password)) === 'rejected')
+          await root.userChangePassword('root', password);
+      };
+      await withRootToken({ work, url: endpoint }, reset, waitForLeader);
+    }
     const client = createMemberClient({
       url: endpoint,
       ...(username === undefined || password === undefined ? {} : { auth: { username, password } }),

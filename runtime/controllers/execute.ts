@@ -3,6 +3,7 @@
 import type { Step, StepOf } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
+import { deleteCopiedSecrets } from './certificates/copied-secrets.ts';
 import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } from './certificates/passwords.ts';
 import type { ControllerContext } from './context.ts';
 import { defragmentOnRequest, recordDefrag } from './defragmentation/member.ts';
@@ -157,6 +158,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   RecordAuth: recordAuth,
   UseCertificate: useCertificate,
   FetchCertificates: fetchCertificates,
+  DeleteCopiedSecrets: deleteCopiedSecrets,
 
   BeginTakeover: beginTakeover,
   SnapshotOldMembers: snapshotOldMembers,

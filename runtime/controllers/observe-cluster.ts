@@ -12,6 +12,7 @@ import { knownSnapshot } from '../core/store/known-snapshots.ts';
 import { findOwnArchive } from '../core/store/sources.ts';
 import { readLocation } from '../core/store/stores.ts';
 import { withTimeout } from '../ports/clock.ts';
+import { observeSecretsOrigin } from './certificates/copied-secrets.ts';
 import { observedAuth, servingVoters } from './certificates/observed-auth.ts';
 import { withPresentedCertificates } from './certificates/presented-certificates.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from './context.ts';
@@ -109,6 +110,7 @@ export const observe = async (ctx: ControllerContext, cluster: ClusterName, sign
 const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
   const quorum = observedQuorum(ctx, cluster);
   const certificates = await ctx.clientFactory.prepare(cluster, quorum);
+  const secretsCopiedFrom = observeSecretsOrigin(ctx, cluster, quorum);
   const oldEndpoints = await listOldEndpoints(ctx, cluster, quorum, signal);
   const [{ pods, members, early }, takeover] = await Promise.all([
     observePodsAndMembers(ctx, cluster, quorum, knownOr(oldEndpoints, []), signal),
@@ -143,7 +145,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     places: observePlaces(ctx.caches.nodes, members.find(({ deleting }) => !deleting)?.spec.template.spec),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...omitUndefined({ budgetTaken, auth, retained, previousVolumes, hasLocalVolume, history }),
+    ...omitUndefined({ budgetTaken, auth, retained, previousVolumes, hasLocalVolume, history, secretsCopiedFrom }),
     ...takeover,
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),

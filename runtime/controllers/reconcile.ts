@@ -13,6 +13,7 @@ import { eventForStep, traitsOf } from '../core/step-traits.ts';
 import { withTimeout } from '../ports/clock.ts';
 import { isKubeError, REJECTION_REASONS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
+import { recordNamespace } from './certificates/copied-secrets.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
@@ -294,6 +295,7 @@ export const createReconciler = (
       const result = await dispatchStep(tracedCtx, cluster, decision, signal);
       await recordTrace(result, result.outcome === 'refused' ? result.reason : undefined);
       await ownership.ensure(decision.clusterState.observed, signal);
+      await recordNamespace(ctx, decision.clusterState.observed, signal);
       return result;
     } catch (error) {
       await recordTrace({ decision, outcome: 'failed' }, errorType(error));

@@ -173,7 +173,8 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
 
-  'labelAgain, labelOldPods': { free: "the first labels this operator's Pods, the second those of a StatefulSet" },
+  'labelAgain, deleteCopiedSecrets': { free: 'a copy keeps the labels of its volumes' },
+  'deleteCopiedSecrets, labelOldPods': { both: () => ({ ...withRemovedOldPod(), secretsCopiedFrom: 'production' }) },
   'labelOldPods, takeOver': { both: () => withQuorum(withRemovedOldPod(), { spec: { takeover: {} } }) },
   'takeOver, foreignMembers': {
     both: () => ({ ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: foreignPods }),

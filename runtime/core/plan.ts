@@ -12,6 +12,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { waitForPreviousVolumes } from './bootstrap/previous-volumes.ts';
 import { formCluster } from './bootstrap/rules.ts';
+import { deleteCopiedSecrets } from './certificates/copied-secrets.ts';
 import { checkPassword, configureAuth, secureNewCluster } from './certificates/passwords.ts';
 import {
   collectCaChanges,
@@ -127,6 +128,8 @@ export const PHASES: readonly Phase[] = [
   phase('access', isRecorded, {
     // Pods and volumes are listed by label, so the rules below would treat unlabelled ones as lost.
     labelAgain,
+    // The rules below may wait for the user, or start a copy with the original's certificates and password.
+    deleteCopiedSecrets,
     // Clients may depend on these labels even after the user has withdrawn the confirmation, which takeOver waits for.
     labelOldPods,
     // Until the user confirms a takeover, the rules below must neither bootstrap a cluster nor search for data that is

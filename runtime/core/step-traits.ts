@@ -164,6 +164,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   RecordAuth: DEFAULTS,
   UseCertificate: { ...DEFAULTS, event: events.useCertificate },
   FetchCertificates: DEFAULTS,
+  DeleteCopiedSecrets: { ...DEFAULTS, event: events.deleteCopiedSecrets },
 
   BeginTakeover: { ...DEFAULTS, event: events.beginTakeover },
   SnapshotOldMembers: { ...DEFAULTS, event: events.snapshotOldMembers },

@@ -1,7 +1,7 @@
 /** Runs the commands of the seed Pod on backups of real etcd whose root password is lost. */
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { Etcd3, type IRangeResponse } from 'etcd3';
 import { CONTAINER, DATA_MOUNT, incarnationName } from '../../api/names.ts';
@@ -13,6 +13,7 @@ import { startArchiver } from '../../runtime/agent/archiver/archiver.ts';
 import { saveSnapshot } from '../../runtime/agent/files/save-snapshot.ts';
 import { resetRootPassword } from '../../runtime/agent/restore/reset-root-password.ts';
 import { writeTokenKey } from '../../runtime/agent/restore/root-token.ts';
+import type { SeedSource } from '../../runtime/core/cluster/steps.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { agentTokenOption } from '../../runtime/core/pods/private-etcd.ts';
 import { bootstrapSource, REVISION_BUMP, seedPod } from '../../runtime/core/restore/seeding.ts';
@@ -68,14 +69,14 @@ for (const version of etcdVersionCases) {
     const store = bench.path('store');
 
     /** Runs a seed Pod for a cluster whose Secret has the password `new`. */
-    const seed = async (name: string, location: StoreLocation, reset: boolean): Promise<unknown> => {
+    const seed = async (name: string, from: StoreLocation | SeedSource, reset: boolean): Promise<unknown> => {
       await mkdir(bench.path(name));
       const pod = seedPod({
         namespace: 'team-a',
         member: 'demo-0',
         token: 'aaaaa',
         clusterToken: 'restored',
-        source: bootstrapSource(location),
+        source: 'from' in from ? from : bootstrapSource(from),
         bump: REVISION_BUMP,
         credentials: 'root',
         resetRootPassword: reset,
@@ -93,7 +94,8 @@ for (const version of etcdVersionCases) {
       for (const variable of pod.spec?.initContainers?.flatMap(({ env = [] }) => env) ?? []) {
         if (variable.name === 'ETCD_PASSWORD') variable.value = 'new';
       }
-      return runSeedPod(pod, { bench, version, mounts: { [DATA_MOUNT]: bench.path(name), [STORE_MOUNT]: store } });
+      const mounts = { [DATA_MOUNT]: bench.path(name), [STORE_MOUNT]: store, '/source': dirname(bench.path('old')) };
+      return runSeedPod(pod, { bench, version, mounts });
     };
 
     await mkdir(store);
@@ -147,6 +149,11 @@ for (const version of etcdVersionCases) {
         await assertOnlyPasswordChanged(name);
       });
     }
+
+    await t.test('gets the new password and no other change if it is on a volume from another namespace', async () => {
+      await seed('copy', { from: 'survivor', volume: 'old', clusterID: clusterId, isCopy: true }, false);
+      await assertOnlyPasswordChanged('copy');
+    });
 
     await t.test('keeps a key that the temporary etcd has deleted, as it does when a lease expires', async () => {
       await oldRoot.delete('key-0');

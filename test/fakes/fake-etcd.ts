@@ -74,6 +74,8 @@ export type FakeRestore = {
   readonly token: string;
   /** The amount added to the restored revision. All earlier revisions are marked as compacted. */
   readonly bump: bigint;
+  /** Replaces root's password in the restored data. */
+  readonly rootPassword?: string | undefined;
 };
 
 export type FakeExit = { readonly exitCode: number; readonly terminationMessage: string };
@@ -1292,7 +1294,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     copyDisk: (from, to) => {
       disks.set(to, new Map([...(disks.get(from) ?? [])].map(([directory, data]) => [directory, { ...data }])));
     },
-    restore: ({ from, to, name, peerURL, token, bump }) => {
+    restore: ({ from, to, name, peerURL, token, bump, rootPassword }) => {
       const directories = disks.get(from.disk);
       const source =
         from.directory === undefined ? directories?.values().next().value : directories?.get(from.directory);
@@ -1308,7 +1310,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         revision,
         compacted: revision,
         history: applied.history,
-        auth: applied.auth,
+        auth:
+          rootPassword === undefined || !applied.auth.enabled
+            ? applied.auth
+            : withAuthEnabled(applied.auth, { root: rootPassword }),
       };
       const cluster: Cluster = {
         id: deriveId(id),

@@ -399,6 +399,15 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     return { disk: survivor?.metadata.uid ?? '', directory: `${DATA_MOUNT}/${source}` };
   };
 
+  /** The password that the agent gives root while it saves a survivor's data. */
+  const newRootPassword = ({ metadata: { namespace }, spec }: Stored<Pod>): string | undefined => {
+    const { command = [], env = [] } = spec?.initContainers?.find(({ name }) => name === 'save') ?? {};
+    const from = env.find(({ name }) => name === 'ETCD_PASSWORD')?.valueFrom?.secretKeyRef;
+    if (from === undefined || !command.includes('--reset-root-password')) return undefined;
+    const secret = store.get({ resource: resources.secrets, namespace, name: from.name ?? '' });
+    return atob((secret?.data as Record<string, string> | undefined)?.[from.key] ?? '');
+  };
+
   /** Restores the data as the Pod's init containers would. Returns the revision of the source, if it has data. */
   const restoreInto = (pod: Stored<Pod>, disk: string): bigint | undefined => {
     const args = pod.spec?.initContainers?.find(({ name }) => name === 'restore')?.command ?? [];
@@ -411,6 +420,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       peerURL: flag('initial-advertise-peer-urls'),
       token: flag('initial-cluster-token'),
       bump: BigInt(flag('bump-revision')),
+      rootPassword: newRootPassword(pod),
     });
   };
 

@@ -241,6 +241,8 @@ export const describeStep = (step: Step): string => {
       return `ResizePod ${step.pod.name}`;
     case 'RecordGrowth':
       return `RecordGrowth: ${step.why}`;
+    case 'DeleteCopiedSecrets':
+      return `DeleteCopiedSecrets from ${step.from}`;
     case 'FetchCertificates':
       return `FetchCertificates ${names(step.pods)}`;
     case 'BeginReturn':

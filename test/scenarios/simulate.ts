@@ -1837,6 +1837,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'ChangePassword':
     case 'RecordAuth':
     case 'UseCertificate':
+    case 'DeleteCopiedSecrets':
     case 'FetchCertificates':
       throw new Violation(`${step.do}: TLS and passwords are not simulated`);
     case 'DivertClients':

@@ -157,8 +157,27 @@ test("the controller may change only the owners of a cluster's cert-manager Secr
   assert.equal((await patch('unrelated', { metadata: { ownerReferences: [OWNER] } })).code, 422);
 });
 
-test('the controller may delete no Secret, not even its own, while other users may', async () => {
-  for (const secret of [ownSecret(), userSecret(), otherSecret()]) {
+test('the controller may delete the Secrets that a copied namespace has from the original', async () => {
+  const inUse = (annotations: object) => {
+    const secret = ownSecret();
+    return { ...secret, metadata: { ...secret.metadata, annotations } };
+  };
+  const labels = { 'etcd-operator.cozystack.io/certificate': 'client-ca' };
+  const issued = { ...otherSecret(), metadata: { name: 'copied-ca-tls', labels } };
+  for (const secret of [
+    inUse({ 'etcd-operator.cozystack.io/namespace': 'production' }),
+    inUse({}),
+    userSecret(),
+    issued,
+  ]) {
+    assert.equal((await server.request('POST', SECRETS, secret)).code, 201);
+    const deleted = await server.request('DELETE', `${SECRETS}/${secret.metadata?.name}`, undefined, RUNTIME);
+    assert.equal(deleted.code, 200, deleted.body.message);
+  }
+});
+
+test("the controller may delete neither a cluster's own in-use Secret nor an unrelated one, while other users may", async () => {
+  for (const secret of [ownSecret(), otherSecret()]) {
     assert.equal((await server.request('POST', SECRETS, secret)).code, 201);
     const path = `${SECRETS}/${secret.metadata?.name}`;
     const denied = await server.request('DELETE', path, undefined, RUNTIME);

@@ -49,7 +49,7 @@ export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefine
 export const CERTIFICATE_NAME = 'cert-manager.io/certificate-name';
 
 /** Checks labels and annotations, because a user may have created an unrelated Secret with the same name. */
-const isIssued = ({ metadata: { labels, annotations } }: Stored<Secret>, cluster: string): boolean =>
+export const isIssued = ({ metadata: { labels, annotations } }: Stored<Secret>, cluster: string): boolean =>
   labels?.[LABELS.cluster] === cluster &&
   labels[LABELS.certificate] !== undefined &&
   annotations?.[CERTIFICATE_NAME] !== undefined;

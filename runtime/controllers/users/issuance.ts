@@ -153,7 +153,7 @@ export const startIssuance = (options: IssuanceOptions, cluster: ClusterName, on
       written.set(result.metadata.name, outcomeOf(wanted, result));
       certificates.observe(result);
     };
-    /** The controller cannot delete Secrets, so it leaves that to the garbage collector. */
+    /** Lets the garbage collector delete the Secret, even while the controller is down. */
     const setOwners = async ({ metadata: { name, uid } }: Stored<Secret>, certificate?: Stored<Certificate>) => {
       const ownerReferences = certificate
         ? [referenceTo(certificateKind, certificate)]

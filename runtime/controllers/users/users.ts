@@ -17,12 +17,15 @@ import { type ClusterName, clusterKey, parseClusterKey } from '../context.ts';
 import { type AccountSession, type KnownAccounts, openAccounts } from './accounts.ts';
 import { applyPlan, removeAccount, type UserContext, writeReport } from './apply.ts';
 import { type Backlog, createBacklog, type Task } from './backlog.ts';
+import { withoutCopiedSecrets } from './copied-secrets.ts';
 
 /** What the controller remembers about a cluster. Losing it costs only a new comparison with etcd. */
 type ClusterMemory = {
   readonly backlog: Backlog;
   /** The names of the watched Secrets, by user name. */
   readonly watched: Map<string, string>;
+  /** The UIDs of the users whose Secret is not watched, and was found to be no copy. */
+  checked: Set<string>;
   known?: KnownAccounts | undefined;
   failingSince?: number | undefined;
   /** The cluster ID under which etcd was found to have no accounts, while there were no EtcdUsers either. */
@@ -192,21 +195,25 @@ const reconcile = async (pass: Pass, users: readonly User[]): Promise<number | u
     }));
   const { certificates, requeueAfterMs } = await ctx.userCertificates.sync(ctx, cluster, wanted, signal);
 
-  const tasks = users.flatMap((user) => {
+  const taskOf = (user: User): Task | undefined => {
     const admission = admissions?.get(user) ?? known(undecided(user));
     if (!admission.known) {
       const ready = { status: 'Unknown', reason: 'UserPending', message: admission.why } as const;
-      return reportTask(pass, user, waitingReport(user, ready, true)) ?? [];
+      return reportTask(pass, user, waitingReport(user, ready, true));
     }
     if (!('session' in etcd)) {
       const { refusal } = admission.value;
       const report = refusal ? refusedReport(refusal) : waitingReport(user, etcd.ready, etcd.isTransient);
-      return reportTask(pass, user, report) ?? [];
+      return reportTask(pass, user, report);
     }
     const certificate = certificates.get(usernameOf(user)) ?? NOT_REQUESTED;
     const delivery = { connection: etcd.connection, certificate, generatePassword: ctx.generatePassword };
-    return userTask(pass, etcd.session, observe(user), delivery) ?? [];
-  });
+    return userTask(pass, etcd.session, observe(user), delivery);
+  };
+  memory.checked = new Set(users.map(({ metadata }) => metadata.uid).filter((uid) => memory.checked.has(uid)));
+  const tasks = users.flatMap(
+    (user) => withoutCopiedSecrets(ctx, observe(user), memory.checked, taskOf(user), signal) ?? [],
+  );
   const usernames = new Set(users.map(usernameOf));
   const removals = (reachable === undefined ? [] : [reachable.session]).flatMap((session) =>
     findOrphans(ctx, session.known, usernames).map(
@@ -242,7 +249,11 @@ export const createUserReconciler = (
     const key = clusterKey(cluster);
     const users = ctx.caches.users.byIndex(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const quorum = ctx.caches.quorums.get(cluster.namespace, cluster.name);
-    const memory: ClusterMemory = memories.get(key) ?? { backlog: createBacklog(ctx), watched: new Map() };
+    const memory: ClusterMemory = memories.get(key) ?? {
+      backlog: createBacklog(ctx),
+      watched: new Map(),
+      checked: new Set(),
+    };
     memories.set(key, memory);
     // A cluster without EtcdUsers is searched for leftover accounts once, and again only after a restore or recovery.
     if (

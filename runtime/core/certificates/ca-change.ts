@@ -29,6 +29,7 @@ import {
   trustBundle,
   trustedCAs,
 } from '../cluster/trust.ts';
+import { copiedFrom } from '../members/copied-volumes.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 
@@ -86,10 +87,15 @@ const inUseRecord = ({ inUse }: ObservedCertificate): ObservedInUse | undefined 
 const without = (all: readonly ObservedCA[], some: readonly ObservedCA[]): readonly ObservedCA[] =>
   all.filter(({ fingerprint }) => !some.some((one) => one.fingerprint === fingerprint));
 
-/** All Pods that may connect to a peer, including terminating ones. A Pod's trusted CAs are fixed for its lifetime. */
-const peerPods = ({ slots }: ClusterState): readonly ObservedPod[] =>
-  slots.flatMap(({ member }) =>
-    member.pods.filter(({ seed, phase }) => seed === undefined && phase !== 'Succeeded' && phase !== 'Failed'),
+/**
+ * All Pods that may connect to a peer, including terminating ones. A Pod's trusted CAs are fixed for its lifetime. One that
+ * was restored with a copied volume trusts the original's, and is stopped as soon as it has started.
+ */
+const peerPods = (s: ClusterState): readonly ObservedPod[] =>
+  s.slots.flatMap((slot) =>
+    copiedFrom(s, slot) === undefined
+      ? slot.member.pods.filter(({ seed, phase }) => seed === undefined && phase !== 'Succeeded' && phase !== 'Failed')
+      : [],
   );
 
 const podsNotTrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: ObservedCA): readonly ObservedPod[] =>

@@ -2,7 +2,14 @@
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseSecretName } from '../../../api/names.ts';
+import {
+  ANNOTATIONS,
+  API_VERSION,
+  clusterLabels,
+  IN_USE_TYPE,
+  type InUsePurpose,
+  inUseSecretName,
+} from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 
@@ -82,7 +89,7 @@ export const inUseSecret = ({ namespace, cluster, quorum, purpose, annotations, 
       name: inUseSecretName(cluster, purpose),
       namespace,
       labels: clusterLabels(cluster),
-      ...omitUndefined({ annotations }),
+      annotations: { ...annotations, [ANNOTATIONS.namespace]: namespace },
       ownerReferences: clusterOwners(cluster, quorum),
     },
     data,

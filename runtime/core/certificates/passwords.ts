@@ -17,7 +17,7 @@ import {
   type Recorded,
 } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { openToClients } from '../members/identity.ts';
+import { openToClients, stopCopy } from '../members/identity.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
@@ -119,7 +119,9 @@ export const checkPassword: Rule<Recorded> = {
     // The user may respond by restoring other data, or by allowing the restore to reset the password.
     const restart = isUnbootstrapped(s) ? formFromSnapshot.evaluate(s) : undefined;
     if (restart?.do === 'AbandonRestore') return restart;
-    return (isBootstrapped(s) ? pause.evaluate(s) : undefined) ?? { do: 'AskHuman', ...describeLockout(s, auth) };
+    // A Pod that was restored with a copied volume still has the original's password.
+    const meanwhile = isBootstrapped(s) ? (stopCopy(s) ?? pause.evaluate(s)) : undefined;
+    return meanwhile ?? { do: 'AskHuman', ...describeLockout(s, auth) };
   },
 };
 

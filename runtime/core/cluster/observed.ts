@@ -538,6 +538,8 @@ export type Observed = {
   readonly certificates?: readonly ObservedCertificate[] | undefined;
   /** By the certificate whose CA is changing. Absent if the rotation does not have to wait for EtcdUsers. */
   readonly userSecrets?: Readonly<Partial<Record<CertificateRole, ObservedUserSecrets>>> | undefined;
+  /** The namespace of the original, while the cluster has Secrets that were copied from it. */
+  readonly secretsCopiedFrom?: string | undefined;
   /** Set if an EtcdUser has been given a Secret for this cluster. */
   readonly hasUsers?: true | undefined;
   /** Absent if authentication is neither requested in the spec nor enabled in etcd. */

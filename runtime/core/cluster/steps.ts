@@ -59,6 +59,8 @@ export type SeedSource =
       readonly volume: string;
       /** The cluster ID that its data must have. */
       readonly clusterID: string;
+      /** Set if the volume was copied from another namespace, so that its data has the original's root password. */
+      readonly isCopy?: true | undefined;
     }
   | {
       readonly from: 'snapshot';
@@ -572,6 +574,8 @@ export type Step =
       /** The new CA, for the Event. Only set while switching to a certificate from another CA. */
       readonly caSubject?: string | undefined;
     }
+  /** Deletes the copied Secrets that the controller wrote or cert-manager issued for the cluster in namespace `from`. */
+  | { readonly do: 'DeleteCopiedSecrets'; readonly from: string }
   /** Updates a Pod annotation so that kubelets refresh the certificates now instead of within a minute. Idempotent. */
   | { readonly do: 'FetchCertificates'; readonly pods: readonly ObjectName[]; readonly certificates: string }
 

@@ -41,9 +41,16 @@ export const passwordStoredFirst: Invariant = {
   }),
 };
 
+/** A Pod that came with its volume from another namespace, and that never becomes a member here. */
+const isCopiedPod = ({ slots, observed }: ClusterState, pod: ObservedPod): boolean =>
+  (pod.container.id === undefined || pod.container.id !== pod.verifiedContainer) &&
+  slots.some((slot) => slot.pod === pod && (slot.volume?.namespace ?? observed.namespace) !== observed.namespace);
+
 /** Pods whose etcd may connect to others. Their trusted CAs were fixed when they were created. */
 const connectingPods = (s: ClusterState): readonly ObservedPod[] =>
-  allPods(s).filter(({ phase, seed }) => seed === undefined && (phase === 'Running' || phase === 'Pending'));
+  allPods(s).filter(
+    (pod) => pod.seed === undefined && (pod.phase === 'Running' || pod.phase === 'Pending') && !isCopiedPod(s, pod),
+  );
 
 export const certificatesTrusted: Invariant = {
   name: 'no member is presented with a certificate that it does not trust, and a CA stays trusted while a member presents a certificate from it',

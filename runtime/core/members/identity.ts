@@ -46,7 +46,7 @@ export const closeToClients: Rule = {
  * Stops a Pod that a backup tool has restored together with its volume. This waits until etcd has started, because the
  * tool may fill the volume from an init container of that Pod.
  */
-const stopCopy = (s: ClusterState): Step | undefined => {
+export const stopCopy = (s: ClusterState): Step | undefined => {
   for (const slot of s.occupied) {
     const { member, pod } = slot;
     const origin = copiedFrom(s, slot);

@@ -222,13 +222,15 @@ const checksFor = ({
 
 const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, incarnation, source, clusterID, stored } = recovery;
+  const origin = slot.member.volumes.find(({ name }) => name === source)?.namespace;
+  const copy = origin === undefined || origin === s.observed.namespace ? {} : ({ isCopy: true } as const);
   const createSeedPod: Step = {
     do: 'Seed',
     member: named(slot.member),
     incarnation,
     source:
       stored === undefined
-        ? { from: 'survivor', volume: source, clusterID }
+        ? { from: 'survivor', volume: source, clusterID, ...copy }
         : { from: 'snapshot', location: stored.location, sha256: stored.sha256, ...checksFor(stored.location) },
     clusterToken: clusterTokenOf(recovery),
     bump: bumpOf(recovery),

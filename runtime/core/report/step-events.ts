@@ -356,6 +356,12 @@ export const useCertificate: EventBuilder<'UseCertificate'> = (step) => {
   return { type: 'Normal', reason: 'CaChanging', message: messages[what] };
 };
 
+export const deleteCopiedSecrets: EventBuilder<'DeleteCopiedSecrets'> = ({ from }) => ({
+  type: 'Normal',
+  reason: 'VolumeCopied',
+  message: `replacing the certificates and passwords that the operator created for the original in namespace ${from}; replace those that you supplied yourself`,
+});
+
 export const letGo: EventBuilder<'LetGo'> = (step) => ({ type: 'Warning', reason: 'Orphaned', message: step.why });
 
 export const teardown: EventBuilder<'Teardown'> = (step) => {

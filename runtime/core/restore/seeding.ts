@@ -157,19 +157,23 @@ const fromSurvivor = (
 ): SeedSteps => {
   // Only the mount is read-only, because a volume that is attached read-only could not replay its file system journal.
   const old = { name: SOURCE_VOLUME, mountPath: SOURCE_MOUNT, readOnly: true };
+  // The controller has deleted the original's password, so the data of a copy is opened without it.
+  const resets = source.isCopy === true && credentials !== undefined;
+  const reset = resets ? ['--reset-root-password'] : [];
+  const options = ['--force-new-cluster', ...quotaOption(spec), ...(resets ? [agentTokenOption(WORK_DIR)] : [])];
   const save = agent(
     'save',
-    ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR, '--cluster-id', source.clusterID],
+    ['--endpoint', PRIVATE_CLIENT, '--work', WORK_DIR, '--cluster-id', source.clusterID, ...reset],
     [DATA],
   );
   const copy = { name: source.volume, dataDirectory: `${WORK_DIR}/copy` };
   return {
     steps: [
-      agent('copy', ['--from', `${SOURCE_MOUNT}/${source.volume}`, '--work', WORK_DIR], [old, DATA]),
+      agent('copy', ['--from', `${SOURCE_MOUNT}/${source.volume}`, '--work', WORK_DIR, ...reset], [old, DATA]),
       {
         // This etcd runs on the copy, as a sidecar to the following steps. --force-new-cluster removes all other
         // members from its data, so it must never reach them: it listens only inside this Pod and stops with it.
-        ...server('survivor', privateEtcdCommand(copy, '--force-new-cluster', ...quotaOption(spec))),
+        ...server('survivor', privateEtcdCommand(copy, ...options)),
         restartPolicy: 'Always',
       },
       credentials === undefined ? save : { ...save, env: rootLogin(credentials) },

@@ -35,6 +35,13 @@ export const ownSecret = ({ metadata }: User, view: SecretView | undefined): Sto
   return owner === metadata.name ? view.secret : undefined;
 };
 
+/** Whether the Secret was delivered for the EtcdUser of this name in another namespace, as its user name shows. */
+export const isCopiedSecret = (user: User, secret: Stored<Secret>): boolean => {
+  const [namespace, name] = secretBytes(secret, 'username')?.toString().split('/') ?? [];
+  const isOwn = ownSecret(user, { is: 'there', secret }) !== undefined;
+  return isOwn && name === user.metadata.name && namespace !== user.metadata.namespace;
+};
+
 export type PasswordOrProblem = { readonly password?: string; readonly problem?: Cause };
 
 export const readUserPassword = (secret: Secret): PasswordOrProblem => {

@@ -1,19 +1,16 @@
-/**
- * Tests volumes that were restored into another namespace. The harness has only one namespace, so a copy is simulated
- * by changing the volumes' namespace annotation.
- */
+/** Tests volumes that were restored into another namespace. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { recover } from '../../../kubectl/commands/recover/command.ts';
 import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import type { Obj } from '../../fakes/fake-kube-store.ts';
 import { assertCanary, withCluster } from '../canary.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import { authOn, setRootPassword } from '../security/auth-scenarios.ts';
 import { condition } from '../security/tls-scenarios.ts';
 import { fullTls, putCertificates } from '../security/tls-secrets.ts';
+import { recoverCopy, restoreNamespace, untilRecoveryOffered } from './copies.ts';
 
 const setNamespaceAnnotation = (harness: Harness, name: string, namespace: string | undefined): void =>
   harness.change(resources.persistentvolumeclaims, name, ({ metadata: { annotations = {} } }) => {
@@ -21,40 +18,13 @@ const setNamespaceAnnotation = (harness: Harness, name: string, namespace: strin
     else annotations[ANNOTATIONS.namespace] = namespace;
   });
 
-/**
- * Leaves only what a backup tool would restore: the volumes, the EtcdCluster without UID and status, and optionally the
- * Pods.
- */
 const restoreAsCopy = async (harness: Harness, withPods = false): Promise<void> => {
-  const { etcdCluster, pods, volumes, members } = harness;
-  harness.crashFor(10_000);
-  for (const { metadata } of volumes) setNamespaceAnnotation(harness, metadata.name, 'production');
-  const gone = [
-    ...pods.map((pod) => [resources.pods, pod] as const),
-    ...members.map((member) => [resources.etcdmembers, member] as const),
-    ...[resources.etcdquorums, resources.poddisruptionbudgets, resources.etcdclusters].map(
-      (resource) => [resource, { metadata: { name: CLUSTER } }] as const,
-    ),
-  ];
-  for (const [resource, { metadata }] of gone)
-    harness.store.forceRemove({ resource, namespace: NAMESPACE, name: metadata.name });
-  await harness.advance(1_000);
-  for (const { metadata, spec } of withPods ? pods : []) {
-    const { name, namespace, labels, annotations } = metadata;
-    const pod = { metadata: { name, namespace, labels, annotations }, spec: { ...spec, nodeName: undefined } };
-    harness.store.create(resources.pods, JSON.parse(JSON.stringify(pod)) as Obj, 'backup');
-  }
-  harness.apply(JSON.parse(JSON.stringify({ ...etcdCluster?.spec, crossplane: undefined })));
-  await harness.until((now) => /recovery: \{/.test(condition(now, 'Stalled')?.message ?? ''), 'a recovery is offered');
-  assert.equal(condition(harness, 'Stalled')?.reason, 'VolumeCopied');
+  await restoreNamespace(harness, { withPods });
+  await untilRecoveryOffered(harness);
 };
 
 const recoverFrom = async (harness: Harness, survivor: string): Promise<void> => {
-  const clusterID = harness.quorum?.status?.clusterID;
-  harness.edit({ recovery: { survivor, clusterID, acceptDataLoss: true } });
-  await harness.until(({ quorum }) => quorum?.status?.clusterID !== clusterID, 'the copy has its own cluster ID');
-  await harness.settled();
-  await assertCanary(harness);
+  await recoverCopy(harness, survivor);
   assert.deepEqual(
     harness.volumes.map(({ metadata }) => metadata.annotations?.[ANNOTATIONS.namespace]),
     Array(harness.size).fill(NAMESPACE),
