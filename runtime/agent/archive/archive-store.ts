@@ -15,7 +15,7 @@ import {
 } from '../../core/archive/layout.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
-import { fileNameOf, keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
+import { fileNameOf, isInDirectory, keyOfManifest, manifestKey } from '../../core/store/manifest.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
 import { decryptStream, encryptStream, KeyMissing, MAGIC, NotSealed, SealBroken } from '../encryption/encryption.ts';
@@ -170,7 +170,7 @@ export class ArchiveStore {
   }
 
   #parseMarker({ key, sizeBytes, modified }: StoredObject): readonly Marker[] {
-    const kind = MARKER_KINDS.find((one) => key.startsWith(`${one}/`, this.prefix.length));
+    const kind = MARKER_KINDS.find((one) => isInDirectory(key, `${this.prefix}${one}/`));
     return kind === undefined ? [] : [{ kind, name: fileNameOf(key), isEmpty: sizeBytes === 0n, modified }];
   }
 

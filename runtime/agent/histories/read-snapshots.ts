@@ -1,6 +1,6 @@
 /** Reads the manifests in a cluster's directory of snapshots. */
 import { Readable } from 'node:stream';
-import { keyOfManifest, ManifestUnreadable, type SnapshotManifest } from '../../core/store/manifest.ts';
+import { isInDirectory, keyOfManifest, ManifestUnreadable, type SnapshotManifest } from '../../core/store/manifest.ts';
 import { type SnapshotStore, type StoredObject, StoreError } from '../../ports/snapshot-store.ts';
 import { readManifest } from '../snapshot/take-snapshot.ts';
 
@@ -33,7 +33,7 @@ export const readSnapshots = async (store: SnapshotStore, directory: string): Pr
     if (key === listed) files.set(key, { key, sizeBytes, modified });
     else if (!files.has(key)) files.set(key, { key, sizeBytes: undefined, modified });
   };
-  for await (const object of store.list(directory)) add(object);
+  for await (const object of store.list(directory)) if (isInDirectory(object.key, directory)) add(object);
   const listed = [...files.values()]
     .filter(({ key }) => key.endsWith('.db'))
     .toSorted((a, b) => a.modified - b.modified);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { MARKER_KINDS } from '../../core/archive/layout.ts';
 import { parseSearchReport } from '../../core/histories/search.ts';
 import { ARCHIVE_URI, type Cluster, type Destination, openDestination, revisionOf } from './histories.fixture.ts';
 
@@ -60,6 +61,22 @@ describe('the search for backups', () => {
     const { reason, message } = await d.search(RESTORE);
     assert.equal(reason, 'BackupExists');
     assert.match(message, /nightly-2\.db may be the newest backup, but it has no manifest/);
+  });
+
+  test('ignores what another cluster stores below its directories', async () => {
+    await using d = await openDestination();
+    const cluster = await archived(d);
+    const expected = await d.search(RESTORE);
+    await using other = await openDestination();
+    const snapshot = await other.snapshot(other.create({ clusterID: 'ff', first: 9e12 }));
+    const history = `ns/demo_archive/${cluster.clusterID}`;
+    const markers = MARKER_KINDS.map((kind) => `${history}/${kind}`);
+    for (const prefix of ['ns/demo', 'ns/demo_archive', 'ns/demo_archive/starts', history, ...markers]) {
+      for (const [key, { bytes }] of other.objects)
+        await d.store.putBytes(key.replace(snapshot, `${prefix}/shop/orders/9000000000000-abcdef12.db`), bytes);
+      assert.deepEqual(await d.search(RESTORE), expected, prefix);
+    }
+    assert.deepEqual((await d.archiveOf(cluster).list()).markers, []);
   });
 
   test('waits while the original writes, also after an outage of the store, until it is closed', async () => {

@@ -10,7 +10,7 @@ import { SILENCE_MS } from '../../core/archive/layout.ts';
 import { findTips } from '../../core/histories/lineage.ts';
 import { MAX_PARENTS, SEARCH_REQUEST_ENV, type SearchReport, type SearchRequest } from '../../core/histories/search.ts';
 import { decideStart, firstUnusedRevision, type Start } from '../../core/histories/start.ts';
-import { fileNameOf } from '../../core/store/manifest.ts';
+import { fileNameOf, isInDirectory } from '../../core/store/manifest.ts';
 import type { SnapshotStore, StoredObject } from '../../ports/snapshot-store.ts';
 import { collect, rootOf } from '../archive/archive-store.ts';
 import { BUCKETS } from '../archive/etcd-schema.ts';
@@ -65,7 +65,7 @@ const reserveRevisions = async (
   const directory = `${rootOf(location)}starts/`;
   const starts = (await Readable.from(store.list(directory)).toArray()).flatMap(({ key }: StoredObject) => {
     const [, first, writer] = /^(\d{1,19})-(.+)\.db$/.exec(fileNameOf(key)) ?? [];
-    return first === undefined || writer === uid ? [] : [BigInt(first)];
+    return first === undefined || writer === uid || !isInDirectory(key, directory) ? [] : [BigInt(first)];
   });
   const revision = firstUnusedRevision([...starts, ...histories.map(({ lastRevision }) => BigInt(lastRevision))]);
   const name = `${revision ?? 1}-${uid}.db`;

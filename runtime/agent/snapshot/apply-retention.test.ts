@@ -70,6 +70,15 @@ describe('retention with many snapshots', () => {
     assert.deepEqual([count, sizeBytes, oldest], [460, 46_000n, '2026-01-02T16:00:00.000Z']);
   });
 
+  test('neither reads nor counts what another cluster stores below the directory', async () => {
+    const { objects, calls, apply } = setUp(3);
+    const nested = artifactKey('shop/orders', { ...identityAt(5), namespace: 'other' });
+    objects.set(nested, 'x').set(manifestKey(nested), 'not a manifest');
+    assert.equal((await apply({})).count, 3);
+    assert.equal((await apply({ keepLast: 3 })).unreadable, 0);
+    assert.equal(calls.reads, 1 + 3);
+  });
+
   test('without rules reads only the oldest manifest and those that have no database', async () => {
     const { objects, calls, apply } = setUp(2_000);
     objects.delete(keyAt(7));

@@ -10,6 +10,7 @@ import { scheduledName } from '../../core/snapshots/schedule-plan.ts';
 import {
   artifactDirectory,
   fileNameOf,
+  isInDirectory,
   keyOfManifest,
   ManifestUnreadable,
   manifestKey,
@@ -127,8 +128,9 @@ const inferFromListing = async (
 
 const takeInventory = async (order: RetentionRequest, store: SnapshotStore, call: StoreCall): Promise<Inventory> => {
   const sizes = new Map<string, bigint>();
-  for await (const { key, sizeBytes } of store.list(artifactDirectory(order.prefix, order), call)) {
-    sizes.set(key, sizeBytes);
+  const directory = artifactDirectory(order.prefix, order);
+  for await (const { key, sizeBytes } of store.list(directory, call)) {
+    if (isInDirectory(key, directory)) sizes.set(key, sizeBytes);
   }
   const keys = [...sizes.keys()].flatMap((listed) => keyOfManifest(listed) ?? []);
   const inferred = await inferFromListing(order, store, keys, sizes, call);

@@ -56,6 +56,12 @@ export const keyOfManifest = (key: string): string | undefined =>
  */
 export const fileNameOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1);
 
+/**
+ * Whether the key is directly in the directory. Stores list recursively, and another cluster's destination may lie below
+ * this one's, so what a cluster finds at a greater depth is not its own.
+ */
+export const isInDirectory = (key: string, directory: string): boolean => key === `${directory}${fileNameOf(key)}`;
+
 /** The directory that holds all snapshots of one cluster. */
 export const artifactDirectory = (
   prefix: string | undefined,
