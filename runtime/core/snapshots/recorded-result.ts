@@ -67,6 +67,8 @@ export const readRecordedResult = (
   const location = readLocation(destination);
   if (!isComplete || !isMatch(/^[a-z0-9-]{8}$/, snapshotUID) || !isTime(takenAt) || location.kind === 'unclear')
     return undefined;
+  // The API server accepts any text here, and the cluster need not exist.
+  if (!isMatch(/^[a-z0-9][-a-z0-9.]*$/, clusterRef.name)) return undefined;
   const identity = { namespace, cluster: clusterRef.name, snapshot, snapshotUID };
   try {
     const manifest = parseManifest(JSON.stringify({ ...fields, ...identity, format: 1, clusterUID: 'unknown' }));
