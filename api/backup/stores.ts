@@ -10,7 +10,7 @@ export type BucketKind = Exclude<StoreKind, 'pvc'>;
 export const GCS_ENDPOINT = 'https://storage.googleapis.com';
 
 /** The scheme of each kind's URIs, and the fields that a URI's host and path stand for. */
-const URI_PARTS = {
+export const URI_PARTS = {
   s3: ['s3', 'bucket', 'key'],
   azure: ['az', 'container', 'key'],
   gcs: ['gs', 'bucket', 'key'],

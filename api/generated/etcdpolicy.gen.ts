@@ -78,7 +78,7 @@ export interface EtcdPolicyLimitsVersions {
   below?: string;
 }
 /**
- * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for the namespace name.
+ * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain {namespace} for the namespace name, and one * wildcard. At the end it covers all the rest, and elsewhere it stays within one part of the value, such as the host of a URL.
  */
 export interface EtcdPolicyLimits {
   /**
@@ -153,6 +153,10 @@ export interface EtcdPolicyLimits {
    * Allowed endpoint URLs of buckets. A GCS bucket without one has https://storage.googleapis.com.
    */
   storeEndpoints?: string[];
+  /**
+   * Directories in which backups may be read and written, each followed by /*, such as s3://etcd/{namespace}/*. The schemes are s3, az, gs and pvc, and an endpoint that has a path takes the place of the scheme. A destination counts as the directory PREFIX/NAMESPACE/ that it writes to. Set storeEndpoints too.
+   */
+  storeLocations?: string[];
   /**
    * Allowed values of spec.backup.ifExists. To demand that it is set, list backup.ifExists in required.
    */
@@ -239,7 +243,7 @@ export interface EtcdPolicySpec {
    */
   defaults?: Partial<EtcdClusterSpec>;
   /**
-   * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for the namespace name.
+   * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain {namespace} for the namespace name, and one * wildcard. At the end it covers all the rest, and elsewhere it stays within one part of the value, such as the host of a URL.
    */
   limits?: EtcdPolicyLimits;
   /**

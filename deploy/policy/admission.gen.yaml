@@ -78,109 +78,132 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
+        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
+        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
+        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
+        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
-      expression: "has(variables.limits.replicas) ? ([variables.now.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.replicas '
-        + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+      expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
+        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
+      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
-        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
         variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
         variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
-        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
-        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
-        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
-        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
-        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
+        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
+        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
+        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
-      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+      expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
-        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
         (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
-      expression: "has(variables.limits.imageRepositories) ? ([variables.now.?image.?repository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.image.repository ' + value +
-        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+      expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
+        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: priorityClasses
-      expression: "has(variables.limits.priorityClasses) ? ([variables.now.?priorityClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.priorityClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.priorityClassName ' + value +
-        ' (allowed: ' + (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
+      expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
-      expression: "has(variables.limits.tolerations) ? (variables.now.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
-        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+      expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
+        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: nodeLabels
-      expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in (variables.was.?nodeSelector.orValue({}).map(key, key) +
+      expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
+        +
         variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
         term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
         variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
-        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
-        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
+        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
+        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
+        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
+        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
+        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
+        (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
-      expression: "has(variables.limits.affinityNamespaces) ?
+      expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
         (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
@@ -193,193 +216,255 @@ spec:
         variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        (variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
-        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
+        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
         variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: metadata
-      expression: "has(variables.limits.metadata) ? (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        (variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
         variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
         variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)))).filter(value, !variables.limits.metadata.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: ' +
-        (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
+        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
-      expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
+      expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
+        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
+        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
+        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
+        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
         variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
         issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
-        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
-      expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
-        string(name)) + variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        (variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+      expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
         variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))))).filter(value,
-        !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager or
-        spec.externalService name ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
-        variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
+        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
+        [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
+        (variables.limits.certificateNames.size() == 0 ? 'none' : variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceTypes
-      expression: "has(variables.limits.serviceTypes) ? ([variables.now.?externalService.?type].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.serviceTypes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService.type ' +
-        value + ' (allowed: ' + (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
+      expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
-      expression: "has(variables.limits.serviceAnnotations) ? (variables.now.?externalService.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in (variables.was.?externalService.?annotations.orValue({}).map(key, key)))).filter(value,
-        !variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService annotation '
+      expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
         + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
-        variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
-        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
+        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
+        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
+        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
         store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
-        variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
+        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
+        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
+        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
-    - name: ifBackupExists
-      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
-        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
+        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
         has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')))).filter(value, !variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
-        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: allowUsers
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
-        (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
+        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
       expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
-        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
-        (allowed: none)']) : []"
+        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
+        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
-        variables.allowPlaintext
+        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
+        variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -440,109 +525,132 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
+        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
+        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
+        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
+        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
-      expression: "has(variables.limits.replicas) ? ([variables.now.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.replicas '
-        + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+      expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
+        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
+      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
-        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
         variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
         variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
-        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
-        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
-        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
-        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
-        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
+        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
+        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
+        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
-      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+      expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
-        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
         (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
-      expression: "has(variables.limits.imageRepositories) ? ([variables.now.?image.?repository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.image.repository ' + value +
-        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+      expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
+        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: priorityClasses
-      expression: "has(variables.limits.priorityClasses) ? ([variables.now.?priorityClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.priorityClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.priorityClassName ' + value +
-        ' (allowed: ' + (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
+      expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
-      expression: "has(variables.limits.tolerations) ? (variables.now.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
-        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+      expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
+        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: nodeLabels
-      expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in (variables.was.?nodeSelector.orValue({}).map(key, key) +
+      expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
+        +
         variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
         term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
         variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
-        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
-        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
+        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
+        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
+        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
+        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
+        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
+        (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
-      expression: "has(variables.limits.affinityNamespaces) ?
+      expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
         (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
@@ -555,193 +663,255 @@ spec:
         variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        (variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
-        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
+        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
         variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: metadata
-      expression: "has(variables.limits.metadata) ? (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        (variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
         variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
         variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)))).filter(value, !variables.limits.metadata.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: ' +
-        (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
+        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
-      expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
+      expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
+        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
+        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
+        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
+        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
         variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
         issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
-        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
-      expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
-        string(name)) + variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        (variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+      expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
         variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))))).filter(value,
-        !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager or
-        spec.externalService name ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
-        variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
+        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
+        [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
+        (variables.limits.certificateNames.size() == 0 ? 'none' : variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceTypes
-      expression: "has(variables.limits.serviceTypes) ? ([variables.now.?externalService.?type].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.serviceTypes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService.type ' +
-        value + ' (allowed: ' + (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
+      expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
-      expression: "has(variables.limits.serviceAnnotations) ? (variables.now.?externalService.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in (variables.was.?externalService.?annotations.orValue({}).map(key, key)))).filter(value,
-        !variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService annotation '
+      expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
         + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
-        variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
-        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
+        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
+        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
+        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
         store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
-        variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
+        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
+        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
+        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
-    - name: ifBackupExists
-      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
-        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
+        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
         has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')))).filter(value, !variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
-        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: allowUsers
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
-        (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
+        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
       expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
-        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
-        (allowed: none)']) : []"
+        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
+        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
-        variables.allowPlaintext
+        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
+        variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -803,109 +973,132 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
-        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
+        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
+        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
+        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
+        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
-      expression: "has(variables.limits.replicas) ? ([variables.now.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?replicas].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.replicas '
-        + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+      expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
+        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?size, variables.was.?storage.?growUpTo,
+      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
         variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.storageSize))) >
-        0).map(value, 'spec.storage.size ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
+        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?memory,
+      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
         variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
         variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.memory))) >
-        0).map(value, 'spec.resources memory ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') :
-        []"
+        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
+        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
+        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu, variables.now.?resources.?limits.?cpu,
-        variables.now.?helperPods.?resources.?requests.?cpu, variables.now.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in ([variables.was.?resources.?requests.?cpu,
-        variables.was.?resources.?limits.?cpu, variables.was.?helperPods.?resources.?requests.?cpu,
-        variables.was.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value,
-        'spec.resources cpu ' + value + ' (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
+      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
+        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
+        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
+        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
-      expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName,
+      expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
+        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?storage.?storageClassName,
-        variables.was.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))))).filter(value, !variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
+        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
         (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
-      expression: "has(variables.limits.imageRepositories) ? ([variables.now.?image.?repository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.image.repository ' + value +
-        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+      expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
+        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: priorityClasses
-      expression: "has(variables.limits.priorityClasses) ? ([variables.now.?priorityClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.priorityClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.priorityClassName ' + value +
-        ' (allowed: ' + (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
+      expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
-      expression: "has(variables.limits.tolerations) ? (variables.now.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
-        '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
-        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+      expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
+        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
+        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: nodeLabels
-      expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in (variables.was.?nodeSelector.orValue({}).map(key, key) +
+      expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
+        +
         variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
         term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
         variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
-        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
-        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
+        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
+        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
+        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
+        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
+        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
+        (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
-      expression: "has(variables.limits.affinityNamespaces) ?
+      expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
+        ')).join(' ').split(' ').filter(text, text != '') +
+        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
         (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
@@ -918,193 +1111,255 @@ spec:
         variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        (variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
-        !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
-        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
+        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
         variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: metadata
-      expression: "has(variables.limits.metadata) ? (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        (variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
         variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
         variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)))).filter(value, !variables.limits.metadata.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: ' +
-        (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
+        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
+        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
-      expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
+      expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
+        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
+        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
+        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
+        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
+        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
+        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
         variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
         variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
         issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
         issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
         issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        ([variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])))).filter(value,
-        !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
-      expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
-        string(name)) + variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        (variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+      expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
         variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))))).filter(value,
-        !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager or
-        spec.externalService name ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
-        variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
+        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
+        [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
+        (variables.limits.certificateNames.size() == 0 ? 'none' : variables.limits.certificateNames.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceTypes
-      expression: "has(variables.limits.serviceTypes) ? ([variables.now.?externalService.?type].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in
-        ([variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))))).filter(value,
-        !variables.limits.serviceTypes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService.type ' +
-        value + ' (allowed: ' + (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
+      expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
-      expression: "has(variables.limits.serviceAnnotations) ? (variables.now.?externalService.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in (variables.was.?externalService.?annotations.orValue({}).map(key, key)))).filter(value,
-        !variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.externalService annotation '
+      expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
         + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ([variables.now.?tls.?client.?serverSecretRef.?name,
-        variables.now.?tls.?client.?operatorClientSecretRef.?name, variables.now.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.now.?tls.?peer.?secretRef.?name, variables.now.?auth.?rootCredentialsSecretRef.?name,
-        variables.now.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.now.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
+        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
+        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
+        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
+        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
+        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
         store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
         store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?tls.?client.?serverSecretRef.?name, variables.was.?tls.?client.?operatorClientSecretRef.?name,
-        variables.was.?tls.?client.?gatewayClientSecretRef.?name, variables.was.?tls.?peer.?secretRef.?name,
-        variables.was.?auth.?rootCredentialsSecretRef.?name, variables.was.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.was.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
+        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
+        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
+        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
+        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
+        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
+        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
+        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
         variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
+        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
-    - name: ifBackupExists
-      expression: "has(variables.limits.ifBackupExists) ? ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in ([variables.was.?backup.?ifExists].filter(field,
-        field.hasValue()).map(field, string(field.value()))))).filter(value, !variables.limits.ifBackupExists.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
-        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
+        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: ifBackupExists
+      expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
+        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
+        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in ([variables.was.?backup.?destination,
-        variables.was.?backup.?second.?destination, variables.was.?bootstrap.?restore.?source,
-        variables.was.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ([variables.now.?backup.?destination,
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
+        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
         variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
         variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
         has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ([variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')))).filter(value, !variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
-        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: allowUsers
       expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        (variables.now.?auth.?allowUsers.orValue([])).filter(value, !(value in
-        (variables.was.?auth.?allowUsers.orValue([])))).size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
+        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
       expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in
-        ([variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)))).size() == 0 ? [] : ['spec.auth.allowPlaintext
-        (allowed: none)']) : []"
+        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
+        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
+        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
         variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
         + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
-        variables.allowPlaintext
+        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
+        variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1167,11 +1422,12 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: replicas
-      expression: "has(variables.limits.replicas) ? ([string(variables.now.?replicas.orValue(0))]).filter(value, !(value in
-        ([string(variables.was.?replicas.orValue(0))]))).filter(value, !variables.limits.replicas.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
+      expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[string(variables.was.?replicas.orValue(0))]].map(before, ([string(variables.now.?replicas.orValue(0))]).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
         'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
@@ -1237,11 +1493,12 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: replicas
-      expression: "has(variables.limits.replicas) ? ([string(variables.now.?replicas.orValue(0))]).filter(value, !(value in
-        ([string(variables.was.?replicas.orValue(0))]))).filter(value, !variables.limits.replicas.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
+      expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[string(variables.was.?replicas.orValue(0))]].map(before, ([string(variables.now.?replicas.orValue(0))]).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
         'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
@@ -1311,67 +1568,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1436,67 +1739,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1558,67 +1907,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1685,67 +2080,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1811,67 +2252,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1933,67 +2420,113 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()] :
-        []).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
-        : []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
+        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
+        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
+        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
+        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
-        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
-        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')))).filter(value, !variables.limits.storeIdentities.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'store identity ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size()
-        == 0 ? 'none' : variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
-    - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
-        [variables.now.?destination.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?destination.hasValue() ? [variables.was.?destination.value()] : []).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
+        (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: serviceAccounts
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -2055,66 +2588,102 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue()
-        ? [variables.was.?source.value()] : []).map(store, [store.?s3.?credentialsSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?source].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
         store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
         store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?source].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?source.hasValue() ? [variables.was.?source.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        has(store.s3) ? ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.s3.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/'
+        + store.s3.?key.orValue('')) : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' + store.azure.?key.orValue('')) :
+        has(store.gcs) ? ((has(store.gcs.endpoint) && !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.gcs.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket +
+        '/' + store.gcs.?key.orValue('')) : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        store.pvc.?subPath.orValue('')) : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value,
+        'store location ' + value + ' (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' :
+        variables.limits.storeLocations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
+        : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('')
-        != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue() ?
-        [variables.was.?source.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store identity ' + value + '
-        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue() ?
-        [variables.was.?source.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -2176,66 +2745,102 @@ spec:
     - name: selector
       expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
-      expression: "has(variables.limits.secrets) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] : []).map(store,
-        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
-        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue()
-        ? [variables.was.?source.value()] : []).map(store, [store.?s3.?credentialsSecretRef.?name,
+      expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?source].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
         store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
         store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
-        1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
-        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?source].filter(store,
+        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
+        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
+        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
+        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
-      expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        ((variables.was.?source.hasValue() ? [variables.was.?source.value()] : []).map(store, has(store.s3) ?
+      expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
         (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
         (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store endpoint ' + value + '
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
+        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
+        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        part.contains('://')) ? '' : '://')).split(mark).size())) &&
+        !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: storeLocations
+      expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
+        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
+        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
+        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
+        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
+        '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        has(store.s3) ? ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.s3.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/'
+        + store.s3.?key.orValue('')) : has(store.azure) ? ((has(store.azure.endpoint) &&
+        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' + store.azure.?key.orValue('')) :
+        has(store.gcs) ? ((has(store.gcs.endpoint) && !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
+        [store.gcs.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket +
+        '/' + store.gcs.?key.orValue('')) : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
+        store.pvc.?subPath.orValue('')) : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value,
+        'store location ' + value + ' (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' :
+        variables.limits.storeLocations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
+        : []"
     - name: storeIdentities
-      expression: "has(variables.limits.storeIdentities) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('')
-        != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
+      expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
+        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
         store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
         (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue() ?
-        [variables.was.?source.value()] : []).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')))).filter(value,
-        !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store identity ' + value + '
-        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
+        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
-      expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
-        []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
-        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')).filter(value, !(value in ((variables.was.?source.hasValue() ?
-        [variables.was.?source.value()] : []).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) :
-        has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ?
-        (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')))).filter(value,
-        !variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
-        pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'store ServiceAccount ' + value + '
-        (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+      expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
+        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
+        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
+        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
+        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
+        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeIdentities + variables.serviceAccounts
+      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
+        variables.serviceAccounts
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?

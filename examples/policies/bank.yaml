@@ -1,7 +1,7 @@
 # A bank: every cluster gets TLS and encrypted, restore-tested backups, even if its spec does not mention them.
 #
 # Create the Issuers etcd-ca and etcd-peer-ca (see ../tls-cert-manager.yaml) and the Secrets s3 and backup-keys (see
-# ../backup-encrypted.yaml) with each namespace.
+# ../backup-encrypted.yaml) with each namespace. Give each namespace its own key, and credentials for its own prefix.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:
@@ -37,5 +37,7 @@ spec:
     imageRepositories: [registry.bank.example/etcd]
     ifBackupExists: [Restore, Wait]
     storeEndpoints: [https://s3.bank.example]
+    # All namespaces share the bucket, so none may read or write another's backups.
+    storeLocations: ['s3://etcd/{namespace}/*']
     # Users who set their own backup.destination must also set its encryption.
     required: [tls.client, tls.peer, backup.destination.encryption]

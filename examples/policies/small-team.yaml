@@ -1,6 +1,7 @@
 # A small team: no limits, only shared defaults that any EtcdCluster can override.
 #
-# Each namespace needs the Secret s3 for backups (see ../backup.yaml).
+# Each namespace needs the Secret s3 for backups (see ../backup.yaml). With the same credentials, every namespace can
+# restore the others' backups; bank.yaml prevents that with limits.storeLocations.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:

@@ -19,6 +19,9 @@ spec:
     replicas: [0, 1]
     storageSize: 2Gi
     memory: 256Mi
+    # All tenants share one bucket, and each may use only its own directory.
+    storeEndpoints: [https://s3.example.org]
+    storeLocations: ['s3://etcd/{namespace}/*']
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
@@ -38,6 +41,8 @@ spec:
     replicas: [0, 1, 3, 5]
     storageSize: 100Gi
     memory: 4Gi
+    storeEndpoints: [https://s3.example.org]
+    storeLocations: ['s3://etcd/{namespace}/*']
 ---
 # Gives existing clusters more memory in waves, which causes a rolling restart of each. Start with the namespaces
 # labelled wave: "1", and add "2" to the list once those clusters are healthy. After the last wave, copy the new amount

@@ -41,7 +41,7 @@ test('the bank policy gives a minimal cluster TLS, the internal image, and encry
 });
 
 test('the bank policy rejects unencrypted backups', async () => {
-  const destination = { s3: { endpoint: 'https://s3.bank.example', bucket: 'mine' } };
+  const destination = { s3: { endpoint: 'https://s3.bank.example', bucket: 'etcd' } };
   const cluster = { ...minimalSpec, backup: { schedule: '0 0 * * *', destination } };
   const { refusal } = evaluatePolicies({
     claim: cluster,
@@ -54,6 +54,26 @@ test('the bank policy rejects unencrypted backups', async () => {
   assert.equal(refusal?.reason, 'PolicyRefused');
   assert.ok(guide.includes(`"${refusal.message}"`), refusal.message);
   assert.deepEqual(composeWith(await readExamplePolicies('bank.yaml'), cluster).specs('EtcdMember'), []);
+});
+
+test("the bank and both plans keep a namespace out of its neighbour's backups", async () => {
+  const [bank, free, paid] = [
+    ...(await readExamplePolicies('bank.yaml')),
+    ...(await readExamplePolicies('tenants.yaml')),
+  ];
+  for (const { limits = {} } of [bank, free, paid].map((one) => one?.spec ?? assert.fail())) {
+    const restoring = (key: string): string[] => {
+      const source = { s3: { endpoint: limits.storeEndpoints?.[0], bucket: 'etcd', key } };
+      return findViolations(limits, 'EtcdCluster', {
+        now: { bootstrap: { restore: { source } } },
+        was: {},
+        namespace: 'shop',
+      });
+    };
+    assert.deepEqual(restoring('shop/demo_archive'), []);
+    const [problem] = restoring('bank/ledger_archive');
+    assert.ok(guide.includes(`does not allow: ${problem}\n`), problem);
+  }
 });
 
 test('a tenant on the free plan gets a small cluster with the status shown in the guide', async () => {

@@ -6,8 +6,16 @@
  * Expressions may only use the CEL features of Kubernetes 1.30.
  */
 
-import { type BucketKind, GCS_ENDPOINT, STORE_KINDS, type StoreKind, type Stores } from '../../api/backup/stores.ts';
+import {
+  type BucketKind,
+  GCS_ENDPOINT,
+  STORE_KINDS,
+  type StoreKind,
+  type Stores,
+  URI_PARTS,
+} from '../../api/backup/stores.ts';
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
+import { matchExpression, STRUCTURES, type Structure } from './patterns.ts';
 
 /** The kinds that limits apply to. `kubectl scale` and autoscalers write a `Scale` instead of an EtcdCluster. */
 export const LIMITED_KINDS = ['EtcdCluster', 'Scale', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'] as const;
@@ -20,10 +28,10 @@ export type LimitedKind = (typeof LIMITED_KINDS)[number];
 export type LimitName = Exclude<keyof EtcdPolicyLimits, 'required' | 'maxUsersPerNamespace'>;
 
 /**
- * Builds a CEL expression that lists the limited values, which are strings except for a switch. `spec` is the CEL
- * variable holding the spec.
+ * Builds a CEL expression that lists the limited values, which are strings except for a switch. The arguments are
+ * the CEL variables that hold the spec and its namespace.
  */
-type Values = (spec: string) => string;
+type Values = (spec: string, namespace: string) => string;
 type ByKind = { readonly [Kind in LimitedKind]?: Values };
 
 type Limit = {
@@ -31,8 +39,13 @@ type Limit = {
   readonly field: string;
   /** The form of the limit: allowed patterns, a maximum quantity, a version range, or all or nothing. */
   readonly allows: 'patterns' | 'quantity' | 'versions' | 'switch';
+  /** For patterns, unless the values have no parts. */
+  readonly structure?: Structure;
   readonly values: ByKind;
 };
+
+/** Evaluates `value` once, however often `body` uses it, which saves cost. Kubernetes has no `cel.bind`. */
+const bind = (name: string, value: string, body: string): string => `[${value}].map(${name}, ${body})[0]`;
 
 /** The values of the optional fields that are set. */
 const presentValues = (...fields: readonly string[]): string =>
@@ -44,17 +57,36 @@ const flatten = (lists: string): string =>
 
 const cluster = (values: Values): ByKind => ({ EtcdCluster: values });
 
-const oneStore = (field: string): string => `(${field}.hasValue() ? [${field}.value()] : [])`;
+/** The fields in each kind's spec that refer to a snapshot store. A destination has a prefix, and a source a whole key. */
+const STORE_FIELDS = {
+  EtcdCluster: {
+    destinations: ['backup.?destination', 'backup.?second.?destination'],
+    sources: ['bootstrap.?restore.?source', 'recovery.?source'],
+  },
+  EtcdSnapshot: { destinations: ['destination'], sources: [] },
+  EtcdSnapshotSchedule: { destinations: ['destination'], sources: [] },
+  EtcdRestore: { destinations: [], sources: ['source'] },
+} as const satisfies { [Kind in LimitedKind]?: StoreFields };
 
-/** The fields in each kind's spec that refer to a snapshot store. */
-const STORES: ByKind = {
-  EtcdCluster: (spec) =>
-    `[${spec}.?backup.?destination, ${spec}.?backup.?second.?destination, ` +
-    `${spec}.?bootstrap.?restore.?source, ${spec}.?recovery.?source]` +
-    '.filter(store, store.hasValue()).map(store, store.value())',
-  EtcdSnapshot: (spec) => oneStore(`${spec}.?destination`),
-  EtcdSnapshotSchedule: (spec) => oneStore(`${spec}.?destination`),
-  EtcdRestore: (spec) => oneStore(`${spec}.?source`),
+type StoreFields = { readonly destinations: readonly string[]; readonly sources: readonly string[] };
+
+const presentStores = (spec: string, fields: readonly string[]): string =>
+  `[${fields.map((field) => `${spec}.?${field}`).join(', ')}].filter(store, store.hasValue()).map(store, store.value())`;
+
+const allStores = (spec: string, { destinations, sources }: StoreFields): string =>
+  presentStores(spec, [...destinations, ...sources]);
+
+const forKindsWithStores = (values: (fields: StoreFields) => Values): ByKind =>
+  Object.fromEntries(Object.entries(STORE_FIELDS).map(([kind, fields]) => [kind, values(fields)]));
+
+/** Maps a list of stores to strings, leaving out empty ones and stores of other kinds. */
+const mapStores = <Kind extends StoreKind>(
+  stores: string,
+  kinds: readonly Kind[],
+  value: (store: string, kind: Kind) => string,
+): string => {
+  const ofStore = kinds.map((kind) => `has(store.${kind}) ? (${value(`store.${kind}`, kind)}) : `).join('');
+  return `${stores}.map(store, ${ofStore}'').filter(text, text != '')`;
 };
 
 const BUCKET_KINDS = STORE_KINDS.filter((kind): kind is BucketKind => kind !== 'pvc');
@@ -63,15 +95,38 @@ const BUCKET_KINDS = STORE_KINDS.filter((kind): kind is BucketKind => kind !== '
  * Lists a value of every bucket in every kind. `value` gets the CEL expression of a bucket and returns that of a string,
  * which is left out if it is empty.
  */
-const forEachBucket = (value: (bucket: string) => string): ByKind => {
-  const ofStore = BUCKET_KINDS.map((kind) => `has(store.${kind}) ? (${value(`store.${kind}`)}) : `).join('');
-  return Object.fromEntries(
-    Object.entries(STORES).map(([kind, stores]) => [
-      kind,
-      (spec: string) => `${stores(spec)}.map(store, ${ofStore}'').filter(text, text != '')`,
-    ]),
-  );
+const forEachBucket = (value: (bucket: string) => string): ByKind =>
+  forKindsWithStores((fields) => (spec) => mapStores(allStores(spec, fields), BUCKET_KINDS, value));
+
+const withSlash = (text: string): string => bind('text', text, "text == '' || text.endsWith('/') ? text : text + '/'");
+
+/**
+ * The URI of a bucket or volume, with a slash. A path in the endpoint precedes the bucket in every request and could
+ * name another one, so such an endpoint takes the place of the scheme.
+ */
+const storeRoot = (store: string, kind: StoreKind): string => {
+  const [scheme, name] = URI_PARTS[kind];
+  const hasPath = `has(${store}.endpoint) && !${store}.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$')`;
+  const start = kind === 'pvc' ? `'${scheme}://'` : `(${hasPath} ? ${withSlash(`${store}.endpoint`)} : '${scheme}://')`;
+  return `${start} + ${store}.${name} + '/'`;
 };
+
+const storeKey = (store: string, kind: StoreKind): string => `${store}.?${URI_PARTS[kind][2]}.orValue('')`;
+
+/** What each source reads, and the directory in which each destination has the namespace's clusters: see `artifactKey`. */
+const storeLocations =
+  ({ destinations, sources }: StoreFields): Values =>
+  (spec, namespace) => {
+    const directory = (store: string, kind: StoreKind): string => {
+      const prefix = bind('key', storeKey(store, kind), "key.startsWith('/') ? key.substring(1) : key");
+      return `${storeRoot(store, kind)} + ${withSlash(prefix)} + ${namespace} + '/'`;
+    };
+    const object = (store: string, kind: StoreKind): string => `${storeRoot(store, kind)} + ${storeKey(store, kind)}`;
+    return [
+      ...(destinations.length === 0 ? [] : [mapStores(presentStores(spec, destinations), STORE_KINDS, directory)]),
+      ...(sources.length === 0 ? [] : [mapStores(presentStores(spec, sources), STORE_KINDS, object)]),
+    ].join(' + ');
+  };
 
 /** The fields that reference a Secret, by store type. Policies would allow any Secret in a field not listed here. */
 const SECRETS_OF_KINDS: { readonly [Kind in StoreKind]: readonly (keyof Stores[Kind])[] } = {
@@ -85,14 +140,12 @@ const SECRETS_OF_STORE = [
   'encryption.?keySecretRef',
 ];
 
-const secretsOfStores = (kind: LimitedKind): Values => {
-  const stores = STORES[kind];
-  if (stores === undefined) throw new Error(`${kind} has no store`);
-  return (spec) =>
+const secretsOfStores =
+  (fields: StoreFields) =>
+  (spec: string): string =>
     flatten(
-      `${stores(spec)}.map(store, ${presentValues(...SECRETS_OF_STORE.map((secret) => `store.?${secret}.?name`))})`,
+      `${allStores(spec, fields)}.map(store, ${presentValues(...SECRETS_OF_STORE.map((secret) => `store.?${secret}.?name`))})`,
     );
-};
 
 const secretsOfCluster: Values = (spec) => {
   const named = [
@@ -105,7 +158,7 @@ const secretsOfCluster: Values = (spec) => {
     (secret) => `${spec}.?${secret}.?name`,
   );
   const pullSecrets = `${spec}.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')`;
-  return [presentValues(...secrets), pullSecrets, secretsOfStores('EtcdCluster')(spec)].join(' + ');
+  return [presentValues(...secrets), pullSecrets, secretsOfStores(STORE_FIELDS.EtcdCluster)(spec)].join(' + ');
 };
 
 const ISSUERS = [
@@ -194,6 +247,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   imageRepositories: {
     field: 'spec.image.repository',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     values: cluster((spec) => presentValues(`${spec}.?image.?repository`)),
   },
   priorityClasses: {
@@ -204,6 +258,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   tolerations: {
     field: 'spec.tolerations',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     // A toleration without a key tolerates every taint.
     values: cluster(
       (spec) => `${spec}.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ? '*' : each.key)`,
@@ -212,6 +267,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   nodeLabels: {
     field: 'spec.nodeSelector or spec.affinity node label',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     values: cluster(nodeLabels),
   },
   affinityNamespaces: {
@@ -222,6 +278,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   metadata: {
     field: 'spec.podMetadata or spec.additionalMetadata key',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     values: cluster((spec) =>
       ['additionalMetadata', 'podMetadata']
         .flatMap((field) => ['labels', 'annotations'].map((part) => `${field}.?${part}`))
@@ -232,6 +289,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   issuers: {
     field: 'spec.tls issuer',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     values: cluster(
       (spec) =>
         `[${ISSUERS.map((issuer) => `${spec}.?tls.?${issuer}`).join(', ')}].filter(issuer, issuer.hasValue())` +
@@ -242,6 +300,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   certificateNames: {
     field: 'spec.tls.client.certManager or spec.externalService name',
     allows: 'patterns',
+    structure: STRUCTURES.dnsName,
     values: cluster((spec) =>
       ['tls.?client.?certManager.?dnsNames', 'tls.?client.?certManager.?ipAddresses', 'externalService.?names']
         .map((names) => `${spec}.?${names}.orValue([]).map(name, string(name))`)
@@ -256,23 +315,26 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   serviceAnnotations: {
     field: 'spec.externalService annotation',
     allows: 'patterns',
+    structure: STRUCTURES.path,
     values: cluster((spec) => `${spec}.?externalService.?annotations.orValue({}).map(key, key)`),
   },
   secrets: {
     field: 'Secret',
     allows: 'patterns',
-    values: {
-      EtcdCluster: secretsOfCluster,
-      EtcdSnapshot: secretsOfStores('EtcdSnapshot'),
-      EtcdSnapshotSchedule: secretsOfStores('EtcdSnapshotSchedule'),
-      EtcdRestore: secretsOfStores('EtcdRestore'),
-    },
+    values: { ...forKindsWithStores(secretsOfStores), EtcdCluster: secretsOfCluster },
   },
   storeEndpoints: {
     field: 'store endpoint',
     allows: 'patterns',
+    structure: STRUCTURES.url,
     // The other kinds require an endpoint.
     values: forEachBucket((bucket) => `${bucket}.?endpoint.orValue('${GCS_ENDPOINT}')`),
+  },
+  storeLocations: {
+    field: 'store location',
+    allows: 'patterns',
+    structure: STRUCTURES.location,
+    values: forKindsWithStores(storeLocations),
   },
   ifBackupExists: {
     field: 'spec.backup.ifExists',
@@ -318,42 +380,45 @@ export type CelVariables = {
  * apply to the kind.
  */
 export const violationsExpression = (name: LimitName, kind: LimitedKind, names: CelVariables): string | undefined => {
-  const { field, allows, values: byKind } = LIMITS[name];
+  const { field, allows, structure, values: byKind } = LIMITS[name];
   const values = byKind[kind];
   if (values === undefined) return undefined;
   const limit = `${names.limits}.${name}`;
-  const changed = `(${values(names.now)}).filter(value, !(value in (${values(names.was)})))`;
+  const [now, was] = [values(names.now, names.namespace), values(names.was, names.namespace)];
+  const changed = bind('before', was, `(${now}).filter(value, !(value in before))`);
   if (allows === 'switch') return `(${limit} || ${changed}.size() == 0 ? [] : ['${field} (allowed: none)'])`;
-  const { refused, allowed } = RULES[allows](limit, names.namespace);
-  return `${changed}.filter(value, ${refused}).map(value, '${field} ' + value + ' (allowed: ' + (${allowed}) + ')')`;
+  const { refused, allowed } = RULES[allows](changed, limit, names.namespace, structure);
+  return `${refused}.map(value, '${field} ' + value + ' (allowed: ' + (${allowed}) + ')')`;
 };
 
-type Rule = (limit: string, namespace: string) => { readonly refused: string; readonly allowed: string };
+type Rule = (
+  values: string,
+  limit: string,
+  namespace: string,
+  structure: Structure | undefined,
+) => { readonly refused: string; readonly allowed: string };
 
-/** For each form of limit, the CEL that tests whether `value` violates it and the CEL that describes what it allows. */
+/** For each form of limit, the CEL that lists the values that violate it and the CEL that describes what it allows. */
 const RULES: { readonly [Allows in Exclude<Limit['allows'], 'switch'>]: Rule } = {
-  // A pattern has at most one `*`, which matches any string.
-  patterns: (limit, namespace) => {
+  patterns: (values, limit, namespace, structure) => {
     const patterns = `${limit}.map(pattern, string(pattern).replace('{namespace}', ${namespace}))`;
-    const matches =
-      'parts.size() == 1 ? value == parts[0] : ' +
-      'value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1])';
+    const unmatched = `${values}.filter(value, !patterns.exists(parts, ${matchExpression(structure)}))`;
     return {
-      refused: `!${patterns}.map(pattern, pattern.split('*')).exists(parts, ${matches})`,
+      refused: bind('patterns', `${patterns}.map(pattern, pattern.split('*'))`, unmatched),
       allowed: `${limit}.size() == 0 ? 'none' : ${patterns}.join(', ')`,
     };
   },
-  quantity: (limit) => ({
-    refused: `quantity(value).compareTo(quantity(string(${limit}))) > 0`,
+  quantity: (values, limit) => ({
+    refused: `${values}.filter(value, quantity(value).compareTo(quantity(string(${limit}))) > 0)`,
     allowed: `'at most ' + string(${limit})`,
   }),
-  versions: (limit) => {
+  versions: (values, limit) => {
     const from = `${limit}.?from.orValue('0.0.0')`;
     const below = `${limit}.?below.orValue('999.0.0')`;
     const number = (version: string): string =>
       `[${version}.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0]`;
     return {
-      refused: `${number('value')} < ${number(from)} || ${number('value')} >= ${number(below)}`,
+      refused: `${values}.filter(value, ${number('value')} < ${number(from)} || ${number('value')} >= ${number(below)})`,
       allowed: `'from ' + ${from} + ', below ' + ${below}`,
     };
   },

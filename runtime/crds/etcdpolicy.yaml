@@ -753,8 +753,9 @@ spec:
                   type: object
                   description: >-
                     Limits on what users may specify. An unset limit allows everything, and an empty list allows
-                    nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for
-                    the namespace name.
+                    nothing. Values set by policies are exempt. Patterns may contain {namespace} for the namespace name,
+                    and one * wildcard. At the end it covers all the rest, and elsewhere it stays within one part of the
+                    value, such as the host of a URL.
                   properties:
                     versions:
                       type: object
@@ -851,6 +852,15 @@ spec:
                       maxItems: 32
                       description: Allowed endpoint URLs of buckets. A GCS bucket without one has https://storage.googleapis.com.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
+                    storeLocations:
+                      type: array
+                      maxItems: 32
+                      description: >-
+                        Directories in which backups may be read and written, each followed by /*, such as
+                        s3://etcd/{namespace}/*. The schemes are s3, az, gs and pvc, and an endpoint that has a path takes
+                        the place of the scheme. A destination counts as the directory PREFIX/NAMESPACE/ that it writes to.
+                        Set storeEndpoints too.
+                      items: {type: string, maxLength: 253, pattern: '^(s3|az|gs|pvc|https?)://([^* ]+/)?[*]$'}
                     ifBackupExists:
                       type: array
                       maxItems: 3

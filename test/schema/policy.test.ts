@@ -8,14 +8,17 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parse } from 'yaml';
+import { STORE_KINDS, URI_PARTS } from '../../api/backup/stores.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, LABELS } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import { evaluatePolicies } from '../../functions/policy/decide.ts';
+import { ENDPOINT_PATTERNS, randomEndpoint } from '../../functions/policy/endpoints.fixture.ts';
 import { allLimits, guide, guidePolicies, readExamplePolicies } from '../../functions/policy/guide.fixture.ts';
 import { LIMITS, type LimitedKind, type LimitName } from '../../functions/policy/limits.ts';
 import { policy } from '../../functions/policy/policy.fixture.ts';
 import { findViolations } from '../../functions/policy/violations.ts';
+import { eventually } from '../e2e/eventually.ts';
 import { randomFrom } from '../random.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
@@ -144,6 +147,35 @@ test('the policies in examples/ and docs/guides/policies.md are valid, and the e
   await server.kubectl('label', 'namespace', 'default', 'plan-');
 });
 
+test('a location must be a directory, so that the pattern for one namespace cannot match a longer name', async () => {
+  for (const [pattern, expected] of [
+    ['s3://etcd/{namespace}/*', 201],
+    ['pvc://*', 201],
+    ['s3://etcd/{namespace}*', 422],
+    ['s3://etcd/{namespace}', 422],
+    ['etcd/{namespace}/*', 422],
+  ] as const) {
+    const one = policy('locations', { limits: { storeLocations: [pattern] } });
+    assert.equal((await server.request('POST', `${POLICIES}?dryRun=All`, one)).code, expected, pattern);
+  }
+});
+
+test('the most patterns and the most keys stay within the cost limit of an expression', async () => {
+  const metadata = Array.from({ length: 32 }, (_, index) => `*.team-${index}.example.org/cost-centre`);
+  await enforce(policy('many', { limits: { metadata } }));
+  const keys = (kind: string): object =>
+    Object.fromEntries(
+      Array.from({ length: 64 }, (_, index) => [`${kind}${index}.team-31.example.org/cost-centre`, '']),
+    );
+  const { code, body } = await dryRunCreate(
+    etcdCluster({
+      podMetadata: { labels: keys('a'), annotations: keys('b') },
+      additionalMetadata: { labels: keys('c'), annotations: keys('d') },
+    }),
+  );
+  assert.equal(code, 201, body.message);
+});
+
 const CROSSPLANE = OPERATOR_ACCOUNTS[0];
 
 describe('the function and the API server agree', () => {
@@ -180,7 +212,7 @@ describe('the function and the API server agree', () => {
   };
 
   test('on creating, updating and scaling EtcdClusters', async () => {
-    for (let round = 0; round < 24; round++) {
+    for (let round = 0; round < limitNames.length; round++) {
       const chosen = [limitNames[round % limitNames.length], ...limitNames.filter(() => random() < 0.2)];
       const limits = Object.fromEntries(chosen.map((name) => [name, pick(SETTINGS[name as LimitName])]));
       await enforce(policy('random', { limits }));
@@ -218,6 +250,57 @@ describe('the function and the API server agree', () => {
       'these limits never rejected anything',
     );
     assert.ok(pairs >= 200, `only ${pairs} spec and policy pairs were compared`);
+  });
+
+  test('on URLs that only look like a match', async () => {
+    for (const { pattern } of ENDPOINT_PATTERNS) {
+      const limits = { storeEndpoints: [pattern] };
+      await enforce(policy('random', { limits }));
+      const codes = new Set<number>();
+      for (let each = 0; each < 40; each++) {
+        const endpoint = randomEndpoint(pattern, random);
+        // The schema refuses a username, and the API server a message with a line break.
+        if (/[@\n]/.test(endpoint)) continue;
+        const spec = { backup: { destination: store({ endpoint }) } };
+        const response = await dryRunCreate(etcdCluster(spec));
+        await compare(limits, 'EtcdCluster', spec, {}, response);
+        codes.add(response.code);
+      }
+      assert.deepEqual([...codes].toSorted(), [201, 403], pattern);
+    }
+  });
+
+  test('on the locations of every kind of store', async () => {
+    const limits = { storeLocations: Object.values(URI_PARTS).map(([scheme]) => `${scheme}://etcd/{namespace}/*`) };
+    await enforce(policy('random', { limits }));
+    const clusterRef = { name: 'demo' };
+    for (const type of STORE_KINDS) {
+      const [, name, key] = URI_PARTS[type];
+      const at = (path: string, endpoint = 'https://store.example'): object => ({
+        [type]: { [name]: 'etcd', [key]: path, ...(type === 'pvc' ? {} : { endpoint }) },
+      });
+      const others = ['/default/a/', 'default2/a', 'default/../a'].map((path) => at(path));
+      // The first is refused, because each kind has its own admission policy to wait for.
+      for (const [index, one] of [
+        at('other/a'),
+        at('default/a'),
+        at('default/a', 'https://x/y'),
+        ...others,
+      ].entries()) {
+        for (const [kind, spec] of [
+          ['EtcdCluster', { version: '3.6.16', backup: { destination: one } }],
+          ['EtcdCluster', { version: '3.6.16', bootstrap: { restore: { source: one } } }],
+          ['EtcdSnapshot', { clusterRef, destination: one }],
+          ['EtcdSnapshotSchedule', { clusterRef, schedule: '0 * * * *', destination: one }],
+          ['EtcdRestore', { clusterRef, source: one, clusterID: 'abc', acceptDataLoss: true }],
+        ] as const) {
+          const create = () => dryRunCreate({ ...etcdCluster({}), kind, spec }, `${kind.toLowerCase()}s`);
+          const isRefused = async (): Promise<void> => assert.match((await create()).body.message, /store location/);
+          if (index === 0) await eventually(`the policy applies to an ${kind}`, isRefused);
+          await compare(limits, kind, spec, {}, await create());
+        }
+      }
+    }
   });
 
   test('on snapshots, schedules and restores', async () => {
