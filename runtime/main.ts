@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { pino } from 'pino';
 import type { Shard } from '../api/shards.ts';
+import { escapeControls } from '../api/util/plain-text.ts';
 import { fenced } from './adapters/kube/fenced.ts';
 import { kubeAccess } from './adapters/kube/kube-access.ts';
 import { createKube } from './adapters/kube/kube-client.ts';
@@ -20,6 +21,7 @@ const log = pino({
   level: options.logLevel,
   base: { app: 'etcd-operator-runtime' },
   timestamp: pino.stdTimeFunctions.isoTime,
+  hooks: { streamWrite: (line) => escapeControls(line, 'json') },
 });
 
 // An unhandled rejection is a bug that may have dropped some work. Exit, so that the next process resumes from the

@@ -64,6 +64,11 @@ test('if the certificate directory does not exist, the server exits with code 1 
   assert.match(out, /cannot serve functions on 127\.0\.0\.1:0: .*\/does\/not\/exist\/ca\.crt/);
 });
 
+test('the log escapes control characters', async () => {
+  const { out } = await waitForExit(run([...EPHEMERAL_PORTS, '--tls-certs-dir=/a\u001b\u009b\u202e']));
+  assert.ok(out.includes(String.raw`/a\u001b\u009b\u202e/ca.crt`), out);
+});
+
 for (const flag of ['--address', '--health-address', '--metrics-address']) {
   test(`if the address of ${flag} is in use, the server exits with code 1 and names the address`, async () => {
     const taken = createServer().listen(0, '127.0.0.1');

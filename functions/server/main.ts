@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { pino } from 'pino';
 import { clusterDomainOf } from '../../api/util/cluster-domain.ts';
+import { escapeControls } from '../../api/util/plain-text.ts';
 import { compose } from '../steps.ts';
 import { portOf, serveHealth, serveMetrics } from './health.ts';
 import { listen, listenInsecurely } from './listener.ts';
@@ -11,7 +12,12 @@ import { createRunner } from './runner.ts';
 import { selfCheck } from './self-check.ts';
 
 const serve = async (options: Options): Promise<void> => {
-  const log = pino({ level: options.debug ? 'debug' : 'info', base: null, timestamp: pino.stdTimeFunctions.isoTime });
+  const log = pino({
+    level: options.debug ? 'debug' : 'info',
+    base: null,
+    timestamp: pino.stdTimeFunctions.isoTime,
+    hooks: { streamWrite: (line) => escapeControls(line, 'json') },
+  });
   const metrics = createMetrics();
   const clusterDomain = await readFile('/etc/resolv.conf', 'utf8').then(clusterDomainOf, () => undefined);
   const listenerOptions = {

@@ -16,6 +16,7 @@ import {
 } from '@crossplane-org/function-sdk-typescript';
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { plainStatus } from '../../api/util/plain-status.ts';
 import type {
   Requirements,
   Resource,
@@ -68,8 +69,8 @@ export const encodeResponse = (response: RunFunctionResponse): Buffer => {
   const { tag = '', ttlSeconds, desired, results = [], context, requirements, conditions = [] } = response;
   const message = RunFunctionResponseMessage.fromPartial({
     meta: { tag, ...omitUndefined({ ttl: ttlSeconds === undefined ? undefined : { seconds: ttlSeconds } }) },
-    results: results.map((result) => ({ ...result, severity: severities[result.severity] })),
-    conditions: conditions.map((condition) => ({ ...condition, status: statuses[condition.status] })),
+    results: plainStatus(results).map((result) => ({ ...result, severity: severities[result.severity] })),
+    conditions: plainStatus(conditions).map((condition) => ({ ...condition, status: statuses[condition.status] })),
     ...omitUndefined({
       desired: desired && writeState(desired),
       context,
@@ -84,7 +85,7 @@ const writeState = ({ composite, resources = {} }: State) =>
 
 const writeResource = ({ resource, connectionDetails = {}, ready }: Resource) =>
   omitUndefined({
-    resource,
+    resource: resource && 'status' in resource ? { ...resource, status: plainStatus(resource.status) } : resource,
     connectionDetails: mapValues(connectionDetails, (detail) => Buffer.from(detail)),
     ready: ready && readiness[ready],
   });

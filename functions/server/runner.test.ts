@@ -60,3 +60,18 @@ test('a response that is too large for Crossplane is replaced with a fatal resul
   assert.match(refused, /^TooLarge: The response .*Shorten the spec/);
   assert.ok(bytes < 2_000);
 });
+
+test('results, conditions and the messages in the status have no control characters', () => {
+  const message = 'a\u001b\u0007b\u009bc\u202ed';
+  const status = { policy: { violations: { baseline: message } } };
+  const step: typeof compose = () => ({
+    results: [{ severity: 'Warning', reason: 'Unrenderable', message }],
+    conditions: [{ type: 'Stalled', status: 'True', reason: 'Unrenderable', message }],
+    desired: { composite: { resource: { status } } },
+  });
+  const { results, conditions, desired } = RunFunctionResponse.decode(createRunner(step, log, createMetrics())({}));
+  assert.deepEqual(
+    [results[0]?.message, conditions[0]?.message, desired?.composite?.resource?.status.policy.violations.baseline],
+    ['a b c d', 'a b c d', 'a b c d'],
+  );
+});

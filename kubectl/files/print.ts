@@ -1,6 +1,6 @@
 /** Prints YAML that kubectl reads back unchanged. */
 import { Document, type Scalar, visit } from 'yaml';
-import { escapeControls, hasControls } from '../util/terminal.ts';
+import { escapeControls, hasControls } from '../../api/util/plain-text.ts';
 import { resolveScalar } from './scalars.ts';
 
 /** kubectl reads these as strings, but YAML 1.1 readers such as PyYAML see times, dates and special keys. */

@@ -2,7 +2,7 @@
  * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
  * {@link sanitize}.
  */
-import { plainText } from '../../api/util/plain-text.ts';
+import { escapeControls, plainText } from '../../api/util/plain-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'bold';
 
@@ -32,25 +32,6 @@ export const sanitize = <T>(value: T): T => {
     Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), sanitize(one)]),
   ) as T;
 };
-
-/** Everything that a terminal may interpret or hide, except the line feed. */
-const CONTROLS = /[^\P{Cc}\n]|[\p{Cf}\p{Zl}\p{Zp}\ufffe\uffff]/gu;
-
-export const hasControls = (text: string): boolean => text.search(CONTROLS) >= 0;
-
-const hex = (code: number, digits: number): string => code.toString(16).padStart(digits, '0');
-
-/**
- * Escapes the control characters that serializers leave alone, such as C1 and bidirectional overrides. Unlike
- * {@link sanitize} this preserves the value, provided that they occur only in double-quoted strings.
- */
-export const escapeControls = (serialized: string, format: 'json' | 'yaml'): string =>
-  serialized.replaceAll(CONTROLS, (character) =>
-    // YAML has no surrogate pairs.
-    format === 'yaml' && character.length > 1
-      ? `\\U${hex(character.codePointAt(0) ?? 0, 8)}`
-      : character.replaceAll(/./gs, (unit) => `\\u${hex(unit.charCodeAt(0), 4)}`),
-  );
 
 /** Indented JSON that is safe to print. */
 export const toJson = (value: unknown): string => escapeControls(JSON.stringify(value, undefined, 2), 'json');

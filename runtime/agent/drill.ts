@@ -10,6 +10,7 @@ import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { rootOf } from './archive/archive-store.ts';
 import { readMemberCredentials } from './member-credentials.ts';
 import { openStore } from './open-store.ts';
+import { printError, printJson } from './output.ts';
 import { readRequest } from './read-request.ts';
 
 const readDrillRequest = (): ArchiverRequest => {
@@ -44,7 +45,7 @@ export async function* writeAndVerify(
         [reported, pauseMs, sampledAt] = [written, 0, now];
       }
     } catch (error) {
-      process.stderr.write(`${error instanceof Error ? error.message : error}\n`);
+      printError(error);
       // The cluster may be gone for good, and the next client has to know of every write.
       if (written > reported) yield { written, pauseMs };
       reported = written;
@@ -57,7 +58,7 @@ export async function* writeAndVerify(
 export const drillClientCommand = async (written: number): Promise<void> => {
   const [url = ''] = readDrillRequest().endpoints;
   const connect = async () => createMemberClient({ url, ...(await readMemberCredentials()) });
-  for await (const sample of writeAndVerify(connect, written)) process.stdout.write(`${JSON.stringify(sample)}\n`);
+  for await (const sample of writeAndVerify(connect, written)) printJson(sample);
 };
 
 /** Some stores report success for a deletion that they ignore. */

@@ -23,6 +23,7 @@ import { saveSnapshot } from './files/save-snapshot.ts';
 import { backupsCommand } from './histories/read-backups.ts';
 import { searchCommand } from './histories/search.ts';
 import type { KeysOptions } from './key-restore/command.ts';
+import { printError, printJson } from './output.ts';
 import { checkCommand } from './restore/check-data.ts';
 import { fetchCommand } from './restore/fetch-command.ts';
 import { placeData, wasPlaced } from './restore/place-data.ts';
@@ -35,10 +36,6 @@ const RESULT = 'saved.json';
 const POLL_INTERVAL_MS = 500;
 /** A large WAL takes minutes to replay. */
 const STARTUP_TIMEOUT_MS = 600_000;
-
-const printJson = (what: object): void => {
-  process.stdout.write(`${JSON.stringify(what)}\n`);
-};
 
 const exists = (path: string): Promise<boolean> =>
   access(path).then(
@@ -176,7 +173,7 @@ program
     await rm(join(work, 'copy'), { recursive: true, force: true });
     await rm(join(work, 'opened'), { recursive: true, force: true });
     await writeFile(message, result);
-    process.stdout.write(`${result}\n`);
+    printJson(JSON.parse(result));
   });
 
 program
@@ -286,6 +283,6 @@ try {
   await program.parseAsync();
 } catch (error) {
   // Kubernetes uses the last log lines as the termination message.
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  printError(error);
   process.exit(1);
 }

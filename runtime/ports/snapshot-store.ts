@@ -2,6 +2,7 @@
  * The port for snapshot stores: a bucket of objects or a volume of files. Methods fail with a {@link StoreError},
  * except that an error thrown by the body of a `put` is rethrown unchanged.
  */
+import { plainText, withoutControls } from '../../api/util/plain-text.ts';
 
 export type StoredObject = {
   readonly key: string;
@@ -72,8 +73,8 @@ export class StoreError extends Error {
   readonly reason: StoreErrorReason;
 
   constructor(reason: StoreErrorReason, operation: string, detail: string, cause?: unknown) {
-    const summary = detail.replaceAll(/\s+/g, ' ').trim().replace(/\.$/, '').slice(0, 400);
-    super(`${reason}: ${operation}: ${summary}. ${STORE_ERROR_ADVICE[reason]}`, { cause });
+    const summary = plainText(detail, 400).replace(/\.$/, '');
+    super(`${reason}: ${withoutControls(operation)}: ${summary}. ${STORE_ERROR_ADVICE[reason]}`, { cause });
     this.reason = reason;
   }
 }

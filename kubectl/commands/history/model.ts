@@ -1,11 +1,12 @@
 /** Builds the query and the result of `history`. */
 import type { History, HistoryEntry, HistoryQuery } from '../../../api/backup/archive.ts';
+import { escapeControls } from '../../../api/util/plain-text.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { earlierHistories } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
-import { ago, escapeControls } from '../../util/terminal.ts';
+import { ago } from '../../util/terminal.ts';
 import { formatTime } from '../../util/time-argument.ts';
 import { findTargetBlocker, knownWindows, restoreAtCommand } from '../restore/archive-target.ts';
 

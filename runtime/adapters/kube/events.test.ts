@@ -33,6 +33,13 @@ describe('the event recorder', () => {
     return { fake, clock, events, dropped, list: () => fake.state.list(resources.events) };
   };
 
+  test('removes control characters from the message', async () => {
+    const { events, list } = await begin();
+    events.record(about, { ...note, message: 'a\u001b[2J\u0007b\u009bc\u202ed\r\ne' });
+    await events.flush();
+    assert.equal(list()[0]?.message, 'a [2J b c d e');
+  });
+
   test('writes the fields that kubectl describe shows', async () => {
     const { events, list } = await begin();
     events.record(about, note);

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { withoutControls } from '../../../api/util/plain-text.ts';
 import type { Clock } from '../../ports/clock.ts';
 import {
   type EventInput,
@@ -132,7 +133,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
   const record = (about: KubeObject, note: EventInput): void => {
     const meta = about.metadata;
     const uid = meta?.uid ?? '';
-    const message = note.message.slice(0, MAX_MESSAGE_LENGTH);
+    const message = withoutControls(note.message.slice(0, MAX_MESSAGE_LENGTH));
     const key = [uid, note.type, note.reason, note.action ?? '', message].join('\n');
     const known = cachedEvents.get(key);
     if (known !== undefined && clock.elapsed() - known.lastElapsed < EVENT_TTL_MS) {

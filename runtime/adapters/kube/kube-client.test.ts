@@ -58,6 +58,20 @@ describe('the Kubernetes client', () => {
   };
   const at = { resource: configmaps, namespace: 'default', name: 'a' };
 
+  test('removes control characters from the messages in a status, and from nothing that identifies data', async () => {
+    const { kube, state } = await fakeServer();
+    const spec = { clusterRef: { name: 'a' }, destination: { pvc: { claimName: 'b' } } };
+    const ref = { resource: resources.etcdsnapshots, namespace: 'default', name: 'a' };
+    state.put(ref.resource, { metadata: { name: 'a', namespace: 'default' }, spec });
+    const statusWith = (text: string) => ({
+      uri: 's3://b/a\u200db',
+      conditions: [{ type: 'Ready', status: 'False', reason: 'Failed', message: text, lastTransitionTime: '2026-01-01T00:00:00Z' }],
+    });
+    const patch = { status: statusWith('a\u001b\u0007b\u009bc\u202ed') };
+    const written = await kube.mergePatch(ref, patch, { subresource: 'status' });
+    assert.deepEqual((written as { status?: object }).status, statusWith('a b c d'));
+  });
+
   test('distinguishes an object that does not exist from a kind that is not served, whose objects may exist', async () => {
     const fake = await fakeServer();
     assert.equal(await fake.kube.get(at), undefined);

@@ -1,4 +1,6 @@
 /** Implements the Kubernetes port with JSON over HTTP/1.1. */
+
+import { plainStatus } from '../../../api/util/plain-status.ts';
 import {
   apiVersionOf,
   type CallOptions,
@@ -36,7 +38,8 @@ const buildCreateCall = (of: Resource, object: KubeObject, query: NonNullable<Ca
 
 export const createKube = (config: KubeClientConfig): Kube => {
   const sendForObject = async <T extends KubeObject>(call: Call, options: CallOptions = {}): Promise<Stored<T>> => {
-    const object = requireStored<T>(call, await send(config, call, options));
+    const sent = call.subresource === 'status' ? { ...call, body: plainStatus(call.body) } : call;
+    const object = requireStored<T>(call, await send(config, sent, options));
     const expectedUid = call.method === 'PATCH' ? (call.body as KubeObject).metadata?.uid : undefined;
     // The status subresource of a custom resource ignores the UID, so this write hit a recreated object with the same
     // name. It cannot be undone, only reported.

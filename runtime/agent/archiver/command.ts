@@ -6,13 +6,12 @@ import { ARCHIVER_REQUEST_ENV, type ArchiverRequest } from '../../core/store/arc
 import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
+import { printJson } from '../output.ts';
 import { readRequest } from '../read-request.ts';
 import { startArchiver } from './archiver.ts';
 import type { Log } from './context.ts';
 
-const log: Log = (msg, fields) => {
-  process.stdout.write(`${JSON.stringify({ time: new Date().toISOString(), msg, ...fields })}\n`);
-};
+const log: Log = (msg, fields) => printJson({ time: new Date().toISOString(), msg, ...fields });
 
 export const archiveCommand = async (options: {
   readonly volume: string;

@@ -15,6 +15,7 @@ import { ArchiveStore } from '../archive/archive-store.ts';
 import { DatabaseDamaged } from '../files/verified-database.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
+import { printJson } from '../output.ts';
 import { readRequest } from '../read-request.ts';
 import { explainUnreadable, loadSourceKeys } from '../restore/fetch-snapshot.ts';
 import { Unrestorable } from '../restore/unrestorable.ts';
@@ -133,7 +134,7 @@ export const restoreKeysCommand = async (options: KeysOptions): Promise<number> 
     (error: unknown) => explain(explainUnreadable(error, request.source)),
   );
   await writeFile(options.message, JSON.stringify(report));
-  process.stdout.write(`${JSON.stringify(report)}\n`);
+  printJson(report);
   if (report.done) return 0;
   return isPermanent ? PERMANENT_FAILURE_EXIT_CODE : 1;
 };

@@ -18,6 +18,7 @@ import { ArchiveStore } from '../archive/archive-store.ts';
 import { proveArchive } from '../archive/prove-archive.ts';
 import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { openStore } from '../open-store.ts';
+import { printJson } from '../output.ts';
 import { readRequest } from '../read-request.ts';
 import { readManifest } from '../snapshot/take-snapshot.ts';
 import { compareData } from './compare-data.ts';
@@ -50,9 +51,8 @@ const errorReason = (error: unknown): string =>
 export const runAndReport = async (step: () => Promise<ProofReport | undefined>): Promise<number> => {
   const file = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
   const writeReport = async (report: ProofReport): Promise<void> => {
-    const text = JSON.stringify(report);
-    process.stdout.write(`${text}\n`);
-    await writeFile(file, text);
+    printJson(report);
+    await writeFile(file, JSON.stringify(report));
   };
   try {
     const report = await step();

@@ -16,6 +16,7 @@ import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { surveyHistories } from '../histories/record-lineage.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
+import { printError, printJson } from '../output.ts';
 import { readRequest } from '../read-request.ts';
 import { applyRetention, type RetentionRequest } from './apply-retention.ts';
 import { type Progress, takeSnapshot } from './take-snapshot.ts';
@@ -31,9 +32,8 @@ const PERMANENT_REASONS: ReadonlySet<StoreErrorReason> = new Set([
 ]);
 
 const report = async (value: AgentReport, file: string): Promise<void> => {
-  const text = JSON.stringify(value);
-  process.stdout.write(`${text}\n`);
-  await writeFile(file, text);
+  printJson(value);
+  await writeFile(file, JSON.stringify(value));
 };
 
 /** Never throws, because the new snapshot is already stored and remains valid even if old ones cannot be deleted. */
@@ -75,7 +75,7 @@ const surveyDestination = async (
     const other = await surveyHistories(store, location, cluster, schedule?.ifExists === 'Ignore');
     return other && { clusterID: other.clusterID, revision: other.lastRevision, time: other.time };
   } catch (error) {
-    process.stderr.write(`cannot look for the backups of other clusters: ${String(error)}\n`);
+    printError(`cannot look for the backups of other clusters: ${String(error)}`);
     return undefined;
   }
 };

@@ -1,6 +1,7 @@
 /** Builds status conditions from their new values and the previous conditions. */
 import type { ConditionDetails, ConditionType } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { withoutControls } from '../../../api/util/plain-text.ts';
 import type { Instant } from './fact.ts';
 
 export type ConditionStatus = 'True' | 'False' | 'Unknown';
@@ -28,12 +29,12 @@ const MAX_CONDITION_MESSAGE_LENGTH = 1_000;
 export const toConditionStatus = (value: boolean): ConditionStatus => (value ? 'True' : 'False');
 
 /**
- * Truncates a message, which may quote output from a member, container or store. The API server replaces lone
- * surrogates, such as half of a truncated emoji. Without doing the same here, every reconcile would see a different
- * message and rewrite the status.
+ * Truncates a message, which may quote output from a member, container or store. Control characters and lone
+ * surrogates, such as half of a truncated emoji, are never stored. Without replacing them here, every reconcile would
+ * see a different message and rewrite the status.
  */
 export const truncateMessage = (text: string, maxLength = MAX_CONDITION_MESSAGE_LENGTH): string =>
-  (text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`).toWellFormed();
+  withoutControls((text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`).toWellFormed());
 
 /**
  * Builds one condition for each given type, in the given order, and drops previous conditions of other types.

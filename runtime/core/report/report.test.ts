@@ -534,3 +534,13 @@ it('gives the Event of an abandoned change its own reason', () => {
   );
   assert.deepEqual(reasons, ['ChangeAbandoned', 'Settled']);
 });
+
+it('a message with control characters is written without them, and only once', () => {
+  const observed = parseObserved(threeMembers());
+  const cause: Cause = { reason: 'WriteRefused', message: 'a\u001b\u0007b\u009bc\u202ed' };
+  const { status } = quorumStatus(plan(observed), cause) ?? assert.fail();
+  assert.ok(status.conditions?.some(({ message }) => message?.includes('a b c d')));
+  const decision = plan(observed);
+  const quorum = { ...(decision.clusterState.quorum ?? assert.fail()), status };
+  assert.equal(quorumStatus({ ...decision, clusterState: { ...decision.clusterState, quorum } }, cause), undefined);
+});

@@ -9,6 +9,7 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { plainStatus } from '../../../api/util/plain-status.ts';
 import { previousVolumeNames } from '../bootstrap/previous-volumes.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
@@ -142,7 +143,7 @@ export const quorumStatus = (
   const { quorum } = decision.clusterState;
   if (quorum === undefined || quorum.deleting) return undefined;
   const before = quorum.status;
-  const status = buildStatus(buildStatusInput(decision, quorum, error), quorum);
+  const status = plainStatus(buildStatus(buildStatusInput(decision, quorum, error), quorum));
   if (!equalJson(essentialFields(status), essentialFields(before))) {
     const isBootstrapping = status.phase === 'Bootstrapping' && before.phase === 'Bootstrapping';
     return { status, urgent: !equalJson(urgentFields(status, isBootstrapping), urgentFields(before, isBootstrapping)) };
