@@ -10,14 +10,19 @@ import { getFromPod } from '../runtime/adapters/kube/request.ts';
 import { isKubeError } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
-import { kubectlArguments, readKubectl, runKubectl, runKubectlWithInput, streamKubectl } from './access/run-kubectl.ts';
-import type { Kubectl } from './advice/actions.ts';
+import {
+  kubectlArguments,
+  kubectlFor,
+  readKubectl,
+  runKubectl,
+  runKubectlWithInput,
+  streamKubectl,
+} from './access/run-kubectl.ts';
 import type { CommandContext, Connection } from './cli/command.ts';
 import { complete } from './cli/complete.ts';
 import { save } from './cli/save.ts';
 import { readFiles } from './files/read.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
-import { shellQuote } from './util/shell-quote.ts';
 
 const { env, stdin, stdout, stderr } = process;
 
@@ -32,16 +37,6 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 
 const printError = (text: string): void => void stderr.write(`${text}\n`);
-
-const kubectlFor =
-  ({ kubeconfig, context }: Flags, namespace: string): Kubectl =>
-  (rest, other = namespace) =>
-    [
-      `kubectl ${rest}`,
-      ...(other === null ? [] : [`-n ${shellQuote(other)}`]),
-      ...(context === undefined ? [] : [`--context ${shellQuote(context)}`]),
-      ...(kubeconfig === undefined ? [] : [`--kubeconfig ${shellQuote(kubeconfig)}`]),
-    ].join(' ');
 
 const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connection> => {
   const { access, namespace } = await connect(flags, env, canPrompt);

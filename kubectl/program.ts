@@ -128,6 +128,13 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
 
 /** Parses the arguments and runs one command. Returns its exit code, or 1 for invalid arguments. */
 export const runProgram = async (args: readonly string[], run: Run, write: Write): Promise<number> => {
+  // Node.js has already replaced the invalid bytes, so the argument would select a different key.
+  if (args.some((one) => one.includes('\ufffd'))) {
+    write.err(
+      'An argument is not valid UTF-8, or contains U+FFFD. Select such a key by a shorter prefix, or use etcdctl.\n',
+    );
+    return 1;
+  }
   let code = 0;
   const { own, rest } = split(args);
   const { program } = parserFor(async (command, parser, flags) => {

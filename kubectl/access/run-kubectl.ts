@@ -5,9 +5,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
+import type { Kubectl } from '../advice/actions.ts';
+import { shellQuote } from '../util/shell-quote.ts';
 import { type AccessFlags, KubeconfigError } from './kubeconfig.ts';
 
-const FLAGS = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as'] as const satisfies (keyof AccessFlags)[];
+const FLAGS = ['context', 'kubeconfig', 'cluster', 'user', 'server', 'as'] as const satisfies (keyof AccessFlags)[];
 
 const NO_KUBECTL = 'This command requires kubectl. Add it to your PATH.';
 
@@ -17,6 +19,16 @@ export const kubectlArguments = (flags: AccessFlags, namespace: string, args: re
   ...FLAGS.flatMap((name) => (flags[name] === undefined ? [] : [`--${name}=${flags[name]}`])),
   ...args,
 ];
+
+/** Formats commands for the user to copy, with the same connection flags. */
+export const kubectlFor =
+  (flags: AccessFlags, namespace: string): Kubectl =>
+  (rest, other = namespace) =>
+    [
+      `kubectl ${rest}`,
+      ...(other === null ? [] : [`-n ${shellQuote(other)}`]),
+      ...FLAGS.flatMap((name) => (flags[name] === undefined ? [] : [`--${name} ${shellQuote(flags[name])}`])),
+    ].join(' ');
 
 /** Runs kubectl and returns its exit code. It inherits stdin only if `readsInput` is set. */
 export const runKubectl = async (

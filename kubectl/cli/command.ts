@@ -8,7 +8,7 @@ import type { Kubectl } from '../advice/actions.ts';
 import type { ExitCode } from '../cluster/health.ts';
 import type { TextFile } from '../files/read.ts';
 import type { ArgumentKind } from '../util/completion.ts';
-import { type Page, sanitize, toJson } from '../util/terminal.ts';
+import { type Page, sanitizeExcept, toJson } from '../util/terminal.ts';
 import { CommandError } from './command-error.ts';
 
 export type Output = 'text' | 'json' | 'yaml';
@@ -92,6 +92,8 @@ export type Command = {
 type Reporting<R extends object> = {
   /** Collects the report. `-o json` prints it as is, so its shape must stay backward compatible. */
   report(ctx: CommandContext, args: CommandArgs): Promise<R>;
+  /** A field that keeps its control characters, because it identifies data. `text` must escape it. */
+  readonly exactField?: keyof R;
   /** Renders the report as text. Control characters have already been removed from it. */
   text(page: Page, report: R, ctx: CommandContext, args: CommandArgs): Promise<string> | string;
   /** The exit code is independent of the output format, because scripts rely on both. */
@@ -124,10 +126,10 @@ const fingerprint = (report: object): string =>
   JSON.stringify(report, (key, value) => (key === 'at' ? undefined : value));
 
 export const reporting =
-  <R extends object>({ report, text, exitCode }: Reporting<R>): Command['run'] =>
+  <R extends object>({ report, exactField, text, exitCode }: Reporting<R>): Command['run'] =>
   async (ctx, args) => {
     const { output, page, signal } = ctx;
-    const poll = async (): Promise<R> => sanitize(await report(ctx, args));
+    const poll = async (): Promise<R> => sanitizeExcept(await report(ctx, args), exactField);
     const show = async (found: R): Promise<string> =>
       output === 'text' ? await text(page, found, ctx, args) : await serializeReport(output, found);
     let found = await poll();

@@ -6,7 +6,7 @@ import { isKubeError } from '../../runtime/ports/kube.ts';
 import { STAGE_EXIT_CODES, type TaskProgress } from '../advice/progress.ts';
 import { taskProgressText } from '../advice/progress-text.ts';
 import type { ExitCode } from '../cluster/health.ts';
-import { type Page, sanitize } from '../util/terminal.ts';
+import { type Page, sanitize, sanitizeExcept } from '../util/terminal.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, serializeReport } from './command.ts';
 import { CommandError } from './command-error.ts';
 
@@ -78,15 +78,16 @@ export const task =
     const printText = (line: string): void => {
       if (ctx.output === 'text') ctx.print(line);
     };
-    const sentence = (report: R): string => taskProgressText(ctx.page, report);
+    const sentence = (report: R): string => taskProgressText(ctx.page, sanitize(report));
     const finish = async (report: R): Promise<ExitCode> => {
-      if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, report));
+      // The user may apply the manifest, so it must name the same keys and objects.
+      if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, sanitizeExcept(report, 'manifest')));
       return STAGE_EXIT_CODES[report.stage];
     };
     const startedAt = ctx.now();
     let prepared = await prepare(ctx, args, startedAt);
-    let found = sanitize(prepared.report);
-    printText(text?.(ctx.page, found) ?? sentence(found));
+    let found = prepared.report;
+    printText(text?.(ctx.page, sanitize(found)) ?? sentence(found));
     let lastPrinted = sentence(found);
     if (found.stage === 'Ready') {
       if (!(await confirm(ctx, args, prepared))) {
@@ -97,7 +98,7 @@ export const task =
       if (prepared.confirmation !== undefined && args.options.yes !== true) {
         const { about } = prepared.confirmation;
         prepared = await prepare(ctx, args, startedAt);
-        found = sanitize(prepared.report);
+        found = prepared.report;
         if (prepared.confirmation?.about !== about) {
           printText('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');
           return await finish(found);
@@ -107,10 +108,10 @@ export const task =
         await submitRequest(prepared.submit);
         printText('');
         lastPrinted = '';
-        found = sanitize(await prepared.poll());
+        found = await prepared.poll();
       }
     }
-    const poll = async (): Promise<R> => sanitize(await prepared.poll());
+    const poll = (): Promise<R> => prepared.poll();
     for (;;) {
       if (sentence(found) !== lastPrinted) printText(sentence(found));
       lastPrinted = sentence(found);

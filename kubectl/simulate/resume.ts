@@ -24,6 +24,7 @@ const toRetained = ({ metadata = {} }: PersistentVolumeClaim): ObservedRetained 
 
 /** Undefined if the operator bootstraps a new cluster instead. */
 export const simulateResume = (
+  namespace: string,
   cluster: string,
   spec: EtcdQuorumSpec,
   retained: readonly PersistentVolumeClaim[],
@@ -31,7 +32,7 @@ export const simulateResume = (
   const volumes = spec.medium === 'Memory' ? [] : volumesOfLastCluster(retained.map(toRetained));
   const [first] = volumes;
   if (first === undefined) return undefined;
-  const message = resumeRefusal(cluster, spec, volumes);
+  const message = resumeRefusal({ namespace, cluster }, spec, volumes);
   return {
     resumes: { from: 'RetainedVolumes', clusterID: first.of.clusterID },
     ...(message === undefined ? {} : { stops: { reason: 'ReturnRefused' satisfies Reason, message } }),

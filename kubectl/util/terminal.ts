@@ -2,7 +2,7 @@
  * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
  * {@link sanitize}.
  */
-import { escapeControls, plainText } from '../../api/util/plain-text.ts';
+import { escapeControls, plainText, withoutControls } from '../../api/util/plain-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'bold';
 
@@ -22,16 +22,26 @@ const MAX_LENGTH = 4_000;
 
 /**
  * Returns a copy in which every string is a single line without control characters. Otherwise anyone who can write one
- * of the cluster's objects could clear the reader's terminal or forge output lines.
+ * of the cluster's objects could clear the reader's terminal or forge output lines. A `command` is never
+ * truncated, because it would lose its namespace or select other keys.
  */
 export const sanitize = <T>(value: T): T => {
   if (typeof value === 'string') return plainText(value, MAX_LENGTH) as T;
   if (Array.isArray(value)) return value.map(sanitize) as T;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), sanitize(one)]),
+    Object.entries(value).map(([key, one]) => [
+      plainText(key, MAX_LENGTH),
+      key === 'command' && typeof one === 'string' ? withoutControls(one) : sanitize(one),
+    ]),
   ) as T;
 };
+
+/** Leaves one field exact, which must then be escaped when it is printed, as JSON and YAML output is. */
+export const sanitizeExcept = <T extends object>(report: T, field: PropertyKey | undefined): T =>
+  field !== undefined && field in report
+    ? { ...sanitize(report), [field]: report[field as keyof T] }
+    : sanitize(report);
 
 /** Indented JSON that is safe to print. */
 export const toJson = (value: unknown): string => escapeControls(JSON.stringify(value, undefined, 2), 'json');

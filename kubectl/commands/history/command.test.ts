@@ -144,6 +144,17 @@ describe('kubectl etcd history', () => {
     assert.equal(JSON.parse(output).entries[0].keys[0].key, 'a\\u001b[2J\\n\\u202e');
   });
 
+  it('shows keys and the prefix exactly', async () => {
+    const prefix = '/my  app/2026-01-01T00:00:00Z';
+    const user = sending({ entries: [entry('150', 0, 1, ' a b\u00a0c\udcff\\ ')] });
+    const { output } = await run(withArchiver(), { rest: [prefix] }, user);
+    assert.ok(output.startsWith(String.raw`Changes under /my\u0020\u0020app/2026-01-01T00:00:00Z in demo`), output);
+    assert.ok(output.includes(String.raw`  \u0020a b\u00a0c\xff\\\u0020`), output);
+    assert.ok(output.includes(String.raw`--prefix=$'/my\x20\x20app/2026-01-01T00:00:00Z'`), output);
+    const asJson = await run(withArchiver(), { rest: [prefix] }, { output: 'json' });
+    assert.equal(JSON.parse(asJson.output).prefix, prefix);
+  });
+
   it('does not present a partial list as complete', async () => {
     const { code, output } = await run(withArchiver(), {}, sending({ truncated: true, skipped: ['x is damaged'] }));
     assert.equal(code, 1);

@@ -121,6 +121,7 @@ Exits with 1 if any part of the log in the range could not be read.`,
       const found = await runInTemporaryPod(ctx, pod, why, (own) => readFrom(ctx, own, earlier));
       return buildHistory({ ...observed, now: ctx.now() }, query, found, connection.kubectl);
     },
+    exactField: 'prefix',
     text: (page, report, _, { options }) => historyText(page, report, options.since === undefined),
     exitCode: ({ skipped }) => (skipped.length === 0 ? 0 : 1),
   }),

@@ -1,6 +1,6 @@
 /** Builds the query and the result of `history`. */
 import type { History, HistoryEntry, HistoryQuery } from '../../../api/backup/archive.ts';
-import { escapeControls } from '../../../api/util/plain-text.ts';
+import { escapeKey } from '../../../api/util/key-text.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { earlierHistories } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
@@ -33,9 +33,6 @@ export const defaultSince = (observed: ObservedCluster, clusterID: string, until
     earlierHistories(observed).find((one) => one.clusterID === clusterID)?.replacedAt;
   return formatTime((end === undefined ? observed.now : Date.parse(end)) - DEFAULT_RANGE_MS);
 };
-
-/** Sanitizing alone would turn control characters into spaces, so that different keys would look the same. */
-const escapeKey = (key: string): string => escapeControls(JSON.stringify(key).slice(1, -1), 'json');
 
 /** Shows how to undo a revision, with the largest deletion as the example, or else the newest revision. */
 const suggestRestore = (
@@ -81,15 +78,18 @@ const suggestRestore = (
   ];
 };
 
+export const historyCommandLine = (name: string, prefix: string, clusterID: string, kubectl: Kubectl): string =>
+  prefix.startsWith('-')
+    ? `${kubectl(`etcd history ${name} --cluster-id ${clusterID}`)} -- ${shellQuote(prefix)}`
+    : kubectl(`etcd history ${name}${prefix === '' ? '' : ` ${shellQuote(prefix)}`} --cluster-id ${clusterID}`);
+
 /** A search covers one cluster ID, so point to the others within its range. */
 export const suggestEarlierHistories = (observed: ObservedCluster, query: BoundedQuery, kubectl: Kubectl): Action[] =>
   earlierHistories(observed)
     .filter((one) => one.clusterID !== query.clusterID && Date.parse(one.replacedAt) > Date.parse(query.since))
     .map(({ clusterID, replacedAt }) => ({
       purpose: `list the changes before the restore or recovery ${ago(observed.now, replacedAt)}`,
-      command: kubectl(
-        `etcd history ${observed.name}${query.prefix === '' ? '' : ` ${shellQuote(query.prefix)}`} --cluster-id ${clusterID}`,
-      ),
+      command: historyCommandLine(observed.name, query.prefix, clusterID, kubectl),
     }));
 
 export const buildHistory = (

@@ -1,5 +1,6 @@
 /** Formats the output of `history`: the range that was searched, the revisions, and what may be missing. */
 import type { HistoryEntry } from '../../../api/backup/archive.ts';
+import { escapeKey } from '../../../api/util/key-text.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import { commandsText } from '../../advice/explain-text.ts';
 import { withGaps } from '../../cluster/archive.ts';
@@ -18,8 +19,10 @@ const entryRow = ({ revision, time, puts, deletes, keys }: HistoryEntry): Cell[]
   ];
 };
 
-const headline = ({ name, clusterID, prefix, deletesOnly, since, until }: ClusterHistory): string =>
-  `${deletesOnly === true ? 'Deletions' : 'Changes'}${prefix === '' ? '' : ` under ${prefix}`} in ${name} (cluster ID ${clusterID}) since ${since}${until === undefined ? '' : ` until ${until}`}:`;
+const headline = ({ name, clusterID, prefix, deletesOnly, since, until, at }: ClusterHistory): string => {
+  const range = withRelativeTimes(Date.parse(at), `since ${since}${until === undefined ? '' : ` until ${until}`}`);
+  return `${deletesOnly === true ? 'Deletions' : 'Changes'}${prefix === '' ? '' : ` under ${escapeKey(prefix)}`} in ${name} (cluster ID ${clusterID}) ${range}:`;
+};
 
 const gapsInRange = ({ windows, since, at, until = at }: ClusterHistory): string[] =>
   withGaps(windows)
@@ -45,7 +48,7 @@ export const historyText = (page: Page, history: ClusterHistory, isDefaultRange:
   const { entries, skipped, actions } = history;
   const now = Date.parse(history.at);
   return sections(
-    wrap(withRelativeTimes(now, headline(history)), page.width),
+    wrap(headline(history), page.width),
     entries.length === 0
       ? ['None found.']
       : // Keys differ at their ends, so they are not truncated to fit the terminal.

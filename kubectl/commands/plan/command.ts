@@ -178,7 +178,7 @@ const planNewCluster = async (
     return { outcome: 'Resumes', ...plain, objects: [], resumes: orphaned.value, remarks };
   }
   const retained = await readVolumes(reader, namespace, `${LABELS.retained}=${name}`, RESUMES);
-  const resumed = simulateResume(name, quorum.spec, ifKnown(retained) ?? []);
+  const resumed = simulateResume(namespace, name, quorum.spec, ifKnown(retained) ?? []);
   if (resumed !== undefined) {
     if (resumed.stops !== undefined) return { outcome: 'Stops', ...plain, ...resumed };
     const remarks = [

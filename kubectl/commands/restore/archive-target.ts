@@ -15,7 +15,7 @@ export const describeTarget = ({ time, revision, closed, clusterID }: ArchiveTar
 
 /** The arguments for kubectl. */
 export const restoreAtCommand = (cluster: string, at: string, clusterID?: string): string =>
-  `etcd restore ${cluster} --at ${at}${clusterID === undefined ? '' : ` --cluster-id ${clusterID}`}`;
+  `etcd restore ${cluster} --at ${shellQuote(at)}${clusterID === undefined ? '' : ` --cluster-id ${shellQuote(clusterID)}`}`;
 
 export const revisionRange = (first: bigint, last: string): string =>
   BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`;

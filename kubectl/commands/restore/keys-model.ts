@@ -59,6 +59,13 @@ const writtenKeysFlags = ({ prefixes = [], names = [], containing, targetPrefix 
     ...names.map((name) => `--key=${shellQuote(targetPrefix + name)}`),
   ].join(' ');
 
+/** Whether `containing` could match from within the target prefix on, so that those flags would select more keys. */
+const targetWidensSelection = ({ prefixes = [], containing = '', targetPrefix = '' }: KeySelection): boolean =>
+  prefixes
+    .filter((prefix) => !prefix.includes(containing))
+    .flatMap((prefix) => Array.from({ length: targetPrefix.length }, (_, at) => targetPrefix.slice(at) + prefix))
+    .some((start) => start.startsWith(containing) || containing.startsWith(start));
+
 export const previewSummary = (name: string, keys: KeyResult): string =>
   `${name} would get ${describeKeyResult(keys)} (${formatBytes(BigInt(keys.sizeBytes))} to write), from revision ${keys.sourceRevision}${keys.sourceTime === undefined ? '' : ` of ${keys.sourceTime}`}. It is now at revision ${keys.revision}, which undoes this.`;
 
@@ -92,7 +99,7 @@ export const describeProgress = (
       `${restoreAtCommand(spec.clusterRef.name, keys.revision)} --exact ${writtenKeysFlags(spec.keys ?? {})}`,
     ),
   };
-  const canUndo = hasArchive && isRevision(keys.revision);
+  const canUndo = hasArchive && isRevision(keys.revision) && !targetWidensSelection(spec.keys ?? {});
   return {
     stage: 'Done',
     says: `Done: ${describeKeyResult(keys)}. The revision before the restore is ${keys.revision}.`,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
+import { hasControls } from '../../../api/util/plain-text.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { createFakeApi, NAMESPACE, runAs, type User } from '../user.fixture.ts';
 import { restore } from './command.ts';
@@ -50,6 +51,13 @@ describe('kubectl etcd restore --prefix', () => {
     const keys = { prefixes: ["/it's/"], targetPrefix: '/look', confirm: { clusterID: 'c1', revision: '50' } };
     assert.deepEqual(specs, [{ clusterRef: { name: 'demo' }, source: { archive: { revision: '48' } }, keys }]);
     assert.ok(output.includes(String.raw`restore demo --at 50 --exact --prefix='/look/it'\''s/'`), output);
+  });
+
+  it('prints the manifest with the exact keys', async () => {
+    const prefix = ['/my  app/\t\u202e'];
+    const { output } = await run({ prefix }, { output: 'json' });
+    assert.deepEqual(JSON.parse(output.slice(output.indexOf('{'))).manifest.spec.keys.prefixes, prefix);
+    assert.equal(hasControls(output), false);
   });
 
   it('writes nothing if no key is missing', async () => {

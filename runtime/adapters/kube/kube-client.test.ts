@@ -64,8 +64,10 @@ describe('the Kubernetes client', () => {
     const ref = { resource: resources.etcdsnapshots, namespace: 'default', name: 'a' };
     state.put(ref.resource, { metadata: { name: 'a', namespace: 'default' }, spec });
     const statusWith = (text: string) => ({
-      uri: 's3://b/a\u200db',
-      conditions: [{ type: 'Ready', status: 'False', reason: 'Failed', message: text, lastTransitionTime: '2026-01-01T00:00:00Z' }],
+      agentImage: 'a\u200db',
+      conditions: [
+        { type: 'Ready', status: 'False', reason: 'Failed', message: text, lastTransitionTime: '2026-01-01T00:00:00Z' },
+      ],
     });
     const patch = { status: statusWith('a\u001b\u0007b\u009bc\u202ed') };
     const written = await kube.mergePatch(ref, patch, { subresource: 'status' });

@@ -40,3 +40,13 @@ test('the history lists the newest revisions that match, and what it could not r
   assert.equal(await list(), '45679');
   assert.match((await read()).skipped.join(), new RegExp(`8 to 8 is missing.*${first.name} is damaged`));
 });
+
+test('a key that is not UTF-8 keeps its bytes', async () => {
+  await using f = await openArchiveFixture();
+  await f.addBase(1);
+  const record = revisionRecord(2, [{ key: 'é-XX' }]);
+  record.events.set([0xff, 0xc3], record.events.indexOf('XX'));
+  await f.addSegment(1, 2, { records: [record] });
+  const { entries } = await readHistory(f.archive, { clusterID: 'a1', prefix: '', limit: 1 });
+  assert.equal(entries[0]?.keys[0]?.key, 'é-\udcff\udcc3');
+});

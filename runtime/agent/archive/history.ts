@@ -1,5 +1,6 @@
 /** `agent history`: lists the archived revisions that changed keys under a prefix. */
 import type { History, HistoryEntry, HistoryQuery } from '../../../api/backup/archive.ts';
+import { decodeKey } from '../../../api/util/key-text.ts';
 import { forEachEventBackwards, type KeyEvent } from '../../adapters/etcd/key-values.ts';
 import { inLogOrder, isSegment } from '../../core/archive/layout.ts';
 import {
@@ -34,7 +35,7 @@ const summarize = ({ revision, time, events }: RevisionRecord, prefix: Buffer): 
   if (first.length === 0) return undefined;
   const keys = first.map(({ deleted, kv: { keyStart, keyEnd } }) => {
     const end = Math.min(keyEnd, keyStart + MAX_KEY_BYTES);
-    return { key: `${events.toString('utf8', keyStart, end)}${end < keyEnd ? '…' : ''}`, deleted };
+    return { key: `${decodeKey(events.subarray(keyStart, end))}${end < keyEnd ? '…' : ''}`, deleted };
   });
   return { revision: String(revision), time: formatTime(time), ...counts, keys };
 };

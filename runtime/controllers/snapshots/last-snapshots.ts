@@ -70,6 +70,7 @@ const observeEtcdCluster = async (
   const deletion = deletionPolicy(etcdCluster, members);
   return {
     now: ctx.clock.now(),
+    namespace,
     cluster: name,
     uid,
     held,
@@ -164,7 +165,7 @@ export const reconcileLastSnapshot = async (
       } catch (error) {
         if (!isRejection(error)) throw error;
         const about = { kind: 'EtcdCluster', name, namespace, uid };
-        ctx.recordEvent(about, { ...rejectedEvent(name, error.message), action: 'Delete' });
+        ctx.recordEvent(about, { ...rejectedEvent(namespace, name, error.message), action: 'Delete' });
         return BLOCKED_RECHECK_MS;
       }
       emitEvent();

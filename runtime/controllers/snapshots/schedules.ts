@@ -63,6 +63,7 @@ const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSche
   });
   return {
     now,
+    namespace: metadata.namespace ?? '',
     name: metadata.name,
     generation: metadata.generation ?? 0,
     createdAt: milliseconds(metadata.creationTimestamp, now),

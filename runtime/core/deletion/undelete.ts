@@ -53,8 +53,11 @@ const unclaimedVolumes = ({ clusterID, slots, observed }: ClusterState): readonl
             !slots.some(({ member }) => member.name === name && member.pods.length + member.volumes.length > 0),
         );
 
+type Named = { readonly namespace: string; readonly cluster: string };
+
 /** The command that discards the retained volumes, for use in a message. */
-const discardCommand = (cluster: string): string => `kubectl delete pvc -l ${LABELS.retained}=${cluster}`;
+const discardCommand = ({ namespace, cluster }: Named): string =>
+  `kubectl delete pvc -l ${LABELS.retained}=${cluster} -n ${namespace}`;
 
 /** Why the members could not start on the volume with the current spec. */
 const resumeBlocker = ({ version, tls }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined => {
@@ -70,15 +73,15 @@ const resumeBlocker = ({ version, tls }: EtcdQuorumSpec, { of }: MemberVolume): 
 
 /** Why a cluster with this spec cannot resume from the volumes, and what the user can do. */
 export const resumeRefusal = (
-  cluster: string,
+  named: Named,
   spec: EtcdQuorumSpec,
   volumes: readonly MemberVolume[],
 ): string | undefined => {
   const why = volumes.map((volume) => resumeBlocker(spec, volume)).find((one) => one !== undefined);
   return why === undefined
     ? undefined
-    : `the volumes of a deleted EtcdCluster ${cluster} were retained, but this one cannot resume from them: ${why}. You can ` +
-        `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(cluster)}`;
+    : `the volumes of a deleted EtcdCluster ${named.cluster} were retained, but this one cannot resume from them: ${why}. You can ` +
+        `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(named)}`;
 };
 
 /** Deleting a cluster and applying it with a new source is how other operators restore, so it must not look as if it had worked. */
@@ -87,12 +90,12 @@ const skippedRestore = ({ quorum, clusterID, observed }: Recorded, { of }: Membe
   return clusterID !== undefined || source === undefined || (of.source ?? source) === source
     ? undefined
     : `spec.bootstrap.restore would not be used, because the volumes of a deleted EtcdCluster ${observed.cluster} were retained. ` +
-        `Remove it to resume from them, and then use kubectl etcd restore. Or delete the old data: ${discardCommand(observed.cluster)}`;
+        `Remove it to resume from them, and then use kubectl etcd restore. Or delete the old data: ${discardCommand(observed)}`;
 };
 
 const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | undefined => {
   const [first] = volumes;
-  const { etcdCluster, cluster } = s.observed;
+  const { etcdCluster } = s.observed;
   if (first === undefined) return undefined;
   if (!etcdCluster.known) return wait('Returning', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
   // Later rules handle an EtcdCluster that is being deleted.
@@ -102,7 +105,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
     return wait('Returning', 'waiting for the Pods of the deleted cluster to terminate', RETRY_MS);
   }
-  const message = resumeRefusal(cluster, s.quorum.spec, volumes) ?? skippedRestore(s, first);
+  const message = resumeRefusal(s.observed, s.quorum.spec, volumes) ?? skippedRestore(s, first);
   if (message !== undefined) return { do: 'AskHuman', reason: 'ReturnRefused', message };
   return {
     do: 'BeginReturn',

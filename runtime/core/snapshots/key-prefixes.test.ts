@@ -69,6 +69,14 @@ describe('the largest prefixes', () => {
     assert.ok(prefixes.every(({ prefix }) => !prefix.includes('\u001b')));
   });
 
+  it('look different if they are', () => {
+    const found = sizes(['a b/x', 4], ['a  b/x', 3], ['a\tb/x', 2], [Buffer.from('a\xffb/x', 'latin1'), 1]);
+    assert.deepEqual(
+      found.map(([prefix]) => prefix),
+      ['a b/', 'a\\u0020\\u0020b/', 'a\\tb/', 'a\\xffb/'],
+    );
+  });
+
   it('are taken only from the start of a very long key, to bound memory use', () => {
     assert.deepEqual(sizes([`/a/${'x'.repeat(1_000_000)}/b`, 1], ['/a/b/c', 1]), [
       ['/a/', 1],

@@ -3,6 +3,7 @@
  * the largest prefixes are kept, because clients can create millions of them.
  */
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import { decodeKey, escapeKey } from '../../../api/util/key-text.ts';
 import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdKeySize } from '../../ports/etcd.ts';
 
@@ -92,7 +93,7 @@ export const createKeyPrefixes = (): KeyPrefixes => {
     largest: () => {
       while (open.length > 0) closeLast();
       const prefixes = largestOf(splitGroup(all, 0, all.sizeBytes), MAX_SHOWN).map(({ prefix, ...rest }) => ({
-        prefix: plainText(Buffer.from(prefix, 'latin1').toString(), MAX_LENGTH),
+        prefix: plainText(escapeKey(decodeKey(Buffer.from(prefix, 'latin1'))), MAX_LENGTH),
         ...rest,
       }));
       return { sizeBytes: all.sizeBytes, prefixes };

@@ -9,6 +9,7 @@ const MINUTE = 60_000;
 const destination = { pvc: { claimName: 'backups' } };
 
 const observed = (change: Partial<LastSnapshotObserved> = {}): LastSnapshotObserved => ({
+  namespace: 'team-a',
   now: BEGUN + 1_000,
   cluster: 'demo',
   uid: '7c2f4a1e-0000-4000-8000-000000000000',
@@ -60,7 +61,10 @@ describe('a deleted cluster', () => {
     const { step, event } = planLastSnapshot(observed());
     assert.deepEqual(step, { do: 'Begin', name: 'demo-last-7c2f4a1e', destination });
     assert.equal(event?.reason, 'LastSnapshotRunning');
-    assert.match(event?.message ?? '', new RegExp(`annotate etcdcluster demo ${ANNOTATIONS.skipLastSnapshot}=`));
+    assert.match(
+      event?.message ?? '',
+      new RegExp(`annotate etcdcluster demo ${ANNOTATIONS.skipLastSnapshot}= -n team-a`),
+    );
     assert.equal(stepOf({ snapshot: { createdAt: BEGUN, status: {} } }), 'Wait');
     assert.equal(stepOf({ snapshot: copying }), 'Wait');
     assert.equal(stepOf({ snapshot: stored }), 'Release');

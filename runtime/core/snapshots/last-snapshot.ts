@@ -14,6 +14,7 @@ import { CLOSE_TIMEOUT_MS } from '../histories/closing.ts';
 
 export type LastSnapshotObserved = {
   readonly now: Instant;
+  readonly namespace: string;
   readonly cluster: string;
   /** UID of the EtcdCluster. */
   readonly uid: string;
@@ -75,20 +76,24 @@ const releaseWithoutSnapshot = (why: string): LastSnapshotDecision => ({
   },
 });
 
-const howToSkip = (cluster: string): string =>
-  `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
+const howToSkip = (namespace: string, cluster: string): string =>
+  `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}= -n ${namespace}`;
 
 /** The Event for a final snapshot that the API server does not accept. */
-export const rejectedEvent = (cluster: string, rejection: string): NonNullable<LastSnapshotDecision['event']> => ({
+export const rejectedEvent = (
+  namespace: string,
+  cluster: string,
+  rejection: string,
+): NonNullable<LastSnapshotDecision['event']> => ({
   type: 'Warning',
   reason: 'LastSnapshotFailed',
-  message: `the members keep running until the last snapshot can be created: ${rejection}. ${howToSkip(cluster)}`,
+  message: `the members keep running until the last snapshot can be created: ${rejection}. ${howToSkip(namespace, cluster)}`,
 });
 
 const planWhileDeleting = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const { now, cluster, destination, snapshot } = observed;
   const name = lastSnapshotName(cluster, observed.uid);
-  const skip = howToSkip(cluster);
+  const skip = howToSkip(observed.namespace, cluster);
   if (snapshot === undefined) {
     if (destination === undefined)
       return releaseWithoutSnapshot('the EtcdCluster has no EtcdSnapshotSchedule to take the store from');

@@ -7,6 +7,7 @@ import { planSchedule, retentionRules, type ScheduledSnapshot, type ScheduleObse
 const at = (text: string): number => Date.parse(`2026-11-30T${text}Z`);
 const observed = (change: Partial<ScheduleObserved> = {}): ScheduleObserved => ({
   now: at('12:10:00'),
+  namespace: 'team-a',
   name: 'nightly',
   generation: 1,
   createdAt: at('08:00:00'),

@@ -42,6 +42,7 @@ export type ObservedArchive = {
 
 export type ScheduleObserved = {
   readonly now: Instant;
+  readonly namespace: string;
   readonly name: string;
   readonly generation: number;
   readonly createdAt: Instant;
@@ -289,7 +290,7 @@ const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | un
   if (other !== undefined) {
     addProblem(
       'BackupExists',
-      `the destination also holds the data of cluster ${other.clusterID} up to revision ${other.revision} (${other.time}), which this cluster does not have. Run "kubectl etcd restore ${spec.clusterRef.name}" to list and restore it, or set spec.backup.ifExists to Ignore to give it up`,
+      `the destination also holds the data of cluster ${other.clusterID} up to revision ${other.revision} (${other.time}), which this cluster does not have. Run "kubectl etcd restore ${spec.clusterRef.name} -n ${observed.namespace}" to list and restore it, or set spec.backup.ifExists to Ignore to give it up`,
     );
   }
   return problems;
