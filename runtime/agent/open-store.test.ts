@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { createHmac, generateKeyPairSync, hash } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { listen } from '../adapters/s3/server.fixture.ts';
+import type { StoreLocation } from '../core/store/location.ts';
 import { openStore } from './open-store.ts';
 
 Object.assign(process.env, {
@@ -62,3 +64,108 @@ test('a Pod without the mount uses the credentials in its environment', async (t
   await request();
   assert.deepEqual(signers, ['AT-START']);
 });
+
+const PASTED: readonly ((value: string) => string | Buffer)[] = [
+  (value) => `${value}\n`,
+  (value) => `\ufeff${value}\r\n`,
+  (value) => ` ${value} `,
+  (value) => `"${value}"\n`,
+  (value) => `'${value}'`,
+  (value) => `“${value}”`,
+  (value) => Buffer.from(`\ufeff${value}\r\n`, 'utf16le'),
+];
+
+/** Sends one request with each form of the Secret's entries, to a server that accepts all of them. */
+const requestsWithPasted = async (
+  t: TestContext,
+  kind: 's3' | 'azure' | 'gcs',
+  entriesFor: (endpoint: string) => Readonly<Record<string, string>>,
+): Promise<IncomingMessage[]> => {
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  const requests: IncomingMessage[] = [];
+  const server = createServer((request, response) => {
+    requests.push(request);
+    response.writeHead(204).end();
+  });
+  const endpoint = `http://127.0.0.1:${await listen(t, server)}`;
+  const directory = await mkdtemp(join(tmpdir(), 'credentials-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const location = { kind, endpoint, bucket: 'etcd', container: 'etcd', credentialsSecretRef: { name: 'store' } };
+  const store = await openStore(location as StoreLocation, undefined, directory);
+  t.after(() => store.close());
+  for (const paste of [String, ...PASTED]) {
+    for (const [key, value] of Object.entries(entriesFor(endpoint)))
+      await writeFile(join(directory, key), paste(value));
+    await store.remove('a.db');
+  }
+  return requests;
+};
+
+/** Checks a Signature Version 4. */
+const isSignedWith = (secret: string, { method, url = '', headers }: IncomingMessage): boolean => {
+  const [, scope = '', names = '', signature] =
+    /Credential=ID\/(.*), SignedHeaders=(.*), Signature=(.*)/.exec(headers.authorization ?? '') ?? [];
+  const signed = names.split(';').map((name) => `${name}:${headers[name]}`);
+  const request = [method, ...url.split('?'), ...signed, '', names, headers['x-amz-content-sha256']].join('\n');
+  const text = ['AWS4-HMAC-SHA256', headers['x-amz-date'], scope, hash('sha256', request)].join('\n');
+  const sign = (key: Buffer, part: string): Buffer => createHmac('sha256', key).update(part).digest();
+  return [...scope.split('/'), text].reduce(sign, Buffer.from(`AWS4${secret}`)).toString('hex') === signature;
+};
+
+test('S3 credentials work as people paste them', async (t) => {
+  const entries = { AWS_ACCESS_KEY_ID: 'ID', AWS_SECRET_ACCESS_KEY: 'se/cr+et', AWS_SESSION_TOKEN: 'token==' };
+  const requests = await requestsWithPasted(t, 's3', () => entries);
+  assert.deepEqual(
+    requests.map((request) => [isSignedWith('se/cr+et', request), request.headers['x-amz-security-token']]),
+    Array(PASTED.length + 1).fill([true, 'token==']),
+  );
+});
+
+test('so do those in the environment', async (t) => {
+  process.env.AWS_ACCESS_KEY_ID = '\ufeff"AT-START"\r\n';
+  t.after(() => Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'AT-START' }));
+  const { signers, request } = await setup(t, { isMounted: false });
+  await request();
+  assert.deepEqual(signers, ['AT-START']);
+});
+
+test('the quotes stay on an S3 secret key that may be a generated password, and a denial points to them', async (t) => {
+  let isExact = false;
+  const server = createServer((request, response) => {
+    isExact = isSignedWith('"p@ss!"', request);
+    response.writeHead(403).end('<Error><Code>SignatureDoesNotMatch</Code></Error>');
+  });
+  const endpoint = `http://127.0.0.1:${await listen(t, server)}`;
+  process.env.AWS_SECRET_ACCESS_KEY = '"p@ss!"';
+  t.after(() => Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'AT-START', AWS_SECRET_ACCESS_KEY: 'secret' }));
+  process.env.AWS_ACCESS_KEY_ID = 'ID';
+  const store = await openStore({ kind: 's3', endpoint, bucket: 'etcd', credentialsSecretRef: { name: 's3' } });
+  t.after(() => store.close());
+  await assert.rejects(store.remove('a.db'), /SignatureDoesNotMatch.*quotes/);
+  assert.ok(isExact);
+});
+
+const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const GCS_KEY_FILE = JSON.stringify(
+  {
+    client_email: 'a@example.org',
+    private_key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    universe_domain: '127.0.0.1',
+  },
+  undefined,
+  2,
+);
+
+for (const [what, kind, entriesFor] of [
+  ['an Azure account key', 'azure', () => ({ AZURE_STORAGE_KEY: 'a2V5Kw==' })],
+  ['an Azure SAS URL', 'azure', (endpoint: string) => ({ AZURE_STORAGE_SAS_URL: `${endpoint}/etcd?sp=rw&sig=a%2B` })],
+  ['a GCS key', 'gcs', () => ({ 'credentials.json': GCS_KEY_FILE })],
+] as const) {
+  test(`${what} works as people paste it`, async (t) => {
+    const sent = (await requestsWithPasted(t, kind, entriesFor)).map(({ url, headers }) => [
+      url,
+      headers.authorization,
+    ]);
+    assert.deepEqual(sent, Array(PASTED.length + 1).fill(sent[0]));
+  });
+}

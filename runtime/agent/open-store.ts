@@ -6,6 +6,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { AzureSecret } from '../adapters/azure/credentials.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { badCredentials } from '../adapters/http-store/errors.ts';
+import { decodePasted, unquote, unquotePassword } from '../adapters/pasted-credential.ts';
 import type { S3Credentials } from '../adapters/s3/s3-store.ts';
 import { AZURE_KEY, AZURE_SAS_URL } from '../core/store/azure.ts';
 import { CREDENTIALS_MOUNT, STORE_CA } from '../core/store/bucket.ts';
@@ -16,7 +17,7 @@ import { CREDENTIAL_KEYS } from '../core/store/s3.ts';
 import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 
 const readEntry = (path: string): Promise<string> =>
-  readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  readFile(path).then(decodePasted, (error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
     return '';
   });
@@ -32,14 +33,17 @@ const missingEntry = (secret: string, key: string | undefined): StoreError =>
   badCredentials(`Secret ${secret} does not exist or has no key ${key}`);
 
 const readCredentials = async (secret: string, directory: string): Promise<S3Credentials> => {
-  const entries = await readEntries(directory, CREDENTIAL_KEYS);
-  const [accessKeyId, secretAccessKey, sessionToken] = entries;
-  if (!accessKeyId || !secretAccessKey) throw missingEntry(secret, CREDENTIAL_KEYS[entries.indexOf('')]);
-  return { accessKeyId, secretAccessKey, sessionToken: sessionToken || undefined };
+  // A member's Pod has no such mount, and passes the same Secret in the environment.
+  const entries = existsSync(directory)
+    ? await readEntries(directory, CREDENTIAL_KEYS)
+    : CREDENTIAL_KEYS.map((key) => process.env[key]?.trim() ?? '');
+  const [id, key, token = ''] = entries;
+  if (!id || !key) throw missingEntry(secret, CREDENTIAL_KEYS[entries.indexOf('')]);
+  return { accessKeyId: unquote(id), secretAccessKey: unquotePassword(key), sessionToken: unquote(token) || undefined };
 };
 
 const readAzureSecret = async (secret: string, directory: string): Promise<AzureSecret> => {
-  const [accountKey, sasURL] = (await readEntries(directory, [AZURE_KEY, AZURE_SAS_URL])).map((one) => one.trim());
+  const [accountKey, sasURL] = (await readEntries(directory, [AZURE_KEY, AZURE_SAS_URL])).map(unquote);
   if (sasURL) return { sasURL };
   if (accountKey) return { accountKey };
   throw missingEntry(secret, `${AZURE_KEY} or ${AZURE_SAS_URL}`);
@@ -48,7 +52,7 @@ const readAzureSecret = async (secret: string, directory: string): Promise<Azure
 const readGcsKey = async (secret: string, directory: string): Promise<string> => {
   const key = await readEntry(join(directory, GCS_KEY));
   if (key === '') throw missingEntry(secret, GCS_KEY);
-  return key;
+  return unquote(key);
 };
 
 const openS3 = async (location: LocationOf<'s3'>, credentials: string): Promise<SnapshotStore> => {
@@ -64,9 +68,7 @@ const openS3 = async (location: LocationOf<'s3'>, credentials: string): Promise<
     checksums,
     hasCustomCA: process.env.NODE_EXTRA_CA_CERTS !== undefined,
     env: process.env,
-    // A member's Pod has no such mount, and passes the same Secret in the environment.
-    readCredentials:
-      secret !== undefined && existsSync(credentials) ? () => readCredentials(secret, credentials) : undefined,
+    readCredentials: secret === undefined ? undefined : () => readCredentials(secret, credentials),
     ...omitUndefined({ encryption: serverSideEncryption }),
   });
 };

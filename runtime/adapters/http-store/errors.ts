@@ -32,7 +32,8 @@ export const tunnelFailure = (error: unknown): { readonly status: number | undef
   return code === 'ERR_PROXY_TUNNEL' ? { status: statusCode } : undefined;
 };
 
-const PROXY_LOGIN = "if it needs a login, check the operator's --store-proxy-secret and that Secret in this namespace";
+const PROXY_LOGIN =
+  "if it needs a login, check the operator's --store-proxy-secret and that Secret in this namespace, also for quotes around its values";
 
 /** Advice for the statuses of a proxy or gateway. Some proxies answer a wrong password with 401. */
 const HINTS: Readonly<Record<number, string>> = {

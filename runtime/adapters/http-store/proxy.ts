@@ -6,6 +6,7 @@ import { isIP } from 'node:net';
 import { PROXY_LOGIN_ENV } from '../../core/store/proxy.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { hostOf, matchesNoProxy } from '../no-proxy.ts';
+import { unquotePassword } from '../pasted-credential.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -27,9 +28,9 @@ const readProxyUrl = (env: Environment, name: string, isNeeded: boolean): string
     throw new StoreError('Unreachable', `use the proxy in ${name}`, detail);
   }
   for (const part of ['username', 'password'] as const) {
-    // A Secret that was created from a file often ends with a line break.
-    const value = env[PROXY_LOGIN_ENV[part]]?.replace(/\r?\n$/, '');
-    if (value !== undefined) url[part] = encodeURIComponent(value);
+    // A Secret that was created from a file may have a byte order mark and a line break. Spaces may be meant.
+    const value = env[PROXY_LOGIN_ENV[part]]?.replaceAll(/^\ufeff|[\r\n]+$/g, '');
+    if (value !== undefined) url[part] = encodeURIComponent(unquotePassword(value));
   }
   return url.href;
 };

@@ -81,7 +81,8 @@ const fromResponse = (status: number, action: string, error: ResponseError): Sto
   if (!(error instanceof S3ServiceException)) return fromSts(status, action, error);
   // A HEAD response has no body and therefore no message.
   const message = error.message === '' || error.message === 'UnknownError' ? '' : `: ${error.message}`;
-  if (named !== undefined) return new StoreError(named, action, `${error.name}${message}`, error);
+  const hint = error.name === 'SignatureDoesNotMatch' ? ' (the secret key is wrong, or has quotes around it)' : '';
+  if (named !== undefined) return new StoreError(named, action, `${error.name}${hint}${message}`, error);
   const detail = message === '' ? describeStatus(status) : `HTTP ${status}: ${error.name}${message}`;
   return new StoreError(classifyStatus(status), action, detail, error);
 };

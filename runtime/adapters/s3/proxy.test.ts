@@ -77,6 +77,12 @@ describe('the proxy variables', () => {
     assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url, ...login }), ['HEAD 127.0.0.1 corp\\me:100%@:/#']);
   });
 
+  test('take a login as people paste it, and keep the spaces of a password', async (t) => {
+    const { proxy, proxied } = await setUp(t);
+    const login = { [PROXY_LOGIN_ENV.username]: '\ufeff"me"\r\n', [PROXY_LOGIN_ENV.password]: '\ufeff a\n\n' };
+    assert.deepEqual(await proxied({ HTTP_PROXY: proxy.url, ...login }), ['HEAD 127.0.0.1 me: a']);
+  });
+
   test('are rejected if they are unusable, without quoting the password', () => {
     for (const url of ['socks5://me:hunter2@proxy', 'http://me:hunter2@proxy:port', 'http://me:hunter2%@proxy']) {
       assert.throws(

@@ -9,7 +9,7 @@ import { KeyUnusable, loadKeys, loadKeysFor } from './snapshot-keys.ts';
 const root = await mkdtemp(join(tmpdir(), 'snapshot-keys-'));
 after(() => rm(root, { recursive: true, force: true }));
 let numbered = 0;
-const mountSecret = async (entries: Readonly<Record<string, string>>): Promise<string> => {
+const mountSecret = async (entries: Readonly<Record<string, string | Buffer>>): Promise<string> => {
   const path = join(root, String(++numbered));
   // Mimics how the kubelet mounts a Secret.
   await mkdir(join(path, '..2026_11_30'), { recursive: true });
@@ -27,6 +27,13 @@ describe('a Secret with encryption keys', () => {
     assert.deepEqual(keys.find(older.id)?.secret, older.secret);
     assert.equal(keys.find('0000'), undefined);
     assert.match(keys.current.id, /^[0-9a-f]{16}$/);
+  });
+
+  test('has the same key however that was pasted', async () => {
+    const key = fresh();
+    const { ids } = await loadKeys(await mountSecret({ key }));
+    const pasted = { key: `\ufeff${key}\r\n`, quoted: `"${key}"\n`, wide: Buffer.from(`\ufeff${key}\r\n`, 'utf16le') };
+    assert.deepEqual((await loadKeys(await mountSecret(pasted))).ids, ids);
   });
 
   test('is rejected if an entry is not a valid key, without quoting the entry', async () => {

@@ -2,6 +2,7 @@
 import { createHmac } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { decodePasted, unquote } from '../../adapters/pasted-credential.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import { CURRENT_KEY, KEYS_MOUNT } from '../../core/store/stores.ts';
 
@@ -33,7 +34,7 @@ const computeKeyId = (secret: Uint8Array): string =>
 
 /** A key must be exactly 32 bytes in base64, which rules out passphrases. */
 export const parseSnapshotKey = (entry: string, text: string): SnapshotKey => {
-  const trimmed = text.trim();
+  const trimmed = unquote(text.trim());
   const secret = Buffer.from(trimmed, 'base64');
   if (secret.length !== KEY_BYTES || secret.toString('base64') !== trimmed) {
     throw new KeyUnusable(
@@ -49,7 +50,7 @@ export const loadKeys = async (directory: string): Promise<SnapshotKeys> => {
   const entries = (await readdir(directory)).filter((entry) => !entry.startsWith('..'));
   const keys = await Promise.all(
     entries.map(
-      async (entry) => [entry, parseSnapshotKey(entry, await readFile(join(directory, entry), 'utf8'))] as const,
+      async (entry) => [entry, parseSnapshotKey(entry, decodePasted(await readFile(join(directory, entry))))] as const,
     ),
   );
   const current = keys.find(([entry]) => entry === CURRENT_KEY)?.[1];
