@@ -4,8 +4,9 @@
  */
 import { isRecord } from '../util/fields.ts';
 import { FileError, formatPlace, type TextFile } from './read.ts';
+import { countMatches, lineAt, reserve, type Source, toSource } from './source.ts';
 import { createAliasBudget, createLineFinder, type Path, parseYamlDocument } from './yaml-document.ts';
-import { type Excerpt, lineAt, MAX_DEPTH, TOO_DEEP } from './yaml-syntax.ts';
+import { type Excerpt, MAX_DEPTH, TOO_DEEP } from './yaml-syntax.ts';
 
 type Loaded<T> = {
   readonly value: T;
@@ -17,14 +18,19 @@ export type LoadedObject = Loaded<Readonly<Record<string, unknown>>>;
 
 type Document = { readonly value: unknown; readonly excerpt: Excerpt };
 
-/** A next-line character (U+0085) also ends a line for go-yaml, but is an ordinary character in JSON. */
-const withYamlLineBreaks = ({ name, text }: TextFile): TextFile => ({
-  name,
-  text: text.replaceAll(/\r\n?|\u0085/g, '\n'),
-});
+/** The measured memory for each of these, in bytes. */
+const BYTES = { lineBreak: 40, jsonCollection: 80, jsonValue: 30, document: 400, object: 400, pathStep: 10 } as const;
 
-/** The offset after the bracket that closes the JSON object at `start`. */
-const findJsonEnd = (file: TextFile, start: number): number | undefined => {
+/** A next-line character (U+0085) also ends a line for go-yaml, but is an ordinary character in JSON. */
+const OTHER_LINE_BREAK = /\r\n?|\u0085/g;
+
+const withYamlLineBreaks = (file: Source): Source => {
+  reserve(file, 0, BYTES.lineBreak * countMatches(file.text, OTHER_LINE_BREAK));
+  return { ...file, text: file.text.replaceAll(OTHER_LINE_BREAK, '\n') };
+};
+
+/** The offset after the bracket that closes the JSON object at `start`. Reserves the memory for its value. */
+const findJsonEnd = (file: Source, start: number): number | undefined => {
   const { text } = file;
   let depth = 0;
   let isInString = false;
@@ -32,15 +38,18 @@ const findJsonEnd = (file: TextFile, start: number): number | undefined => {
     const character = text[at];
     if (character === '"') isInString = !isInString;
     else if (isInString) at += character === '\\' ? 1 : 0;
-    else if (character === '{' || character === '[') depth++;
-    else if ((character === '}' || character === ']') && --depth === 0) return at + 1;
+    else if (character === ',' || character === ':') reserve(file, at, BYTES.jsonValue);
+    else if (character === '{' || character === '[') {
+      reserve(file, at, depth === 0 ? BYTES.document : BYTES.jsonCollection);
+      depth++;
+    } else if ((character === '}' || character === ']') && --depth === 0) return at + 1;
     if (depth > MAX_DEPTH) throw new FileError(file.name, lineAt(file, at), TOO_DEEP);
   }
   return undefined;
 };
 
 /** Parses the JSON objects at the start of a file. `rest` is the offset of whatever follows them. */
-const parseJsonStream = (file: TextFile): { readonly documents: Document[]; readonly rest: number } => {
+const parseJsonStream = (file: Source): { readonly documents: Document[]; readonly rest: number } => {
   const documents: Document[] = [];
   const opening = /\s*\{/y;
   let rest = 0;
@@ -60,19 +69,20 @@ const parseJsonStream = (file: TextFile): { readonly documents: Document[]; read
 };
 
 /** Like kubectl, splits at every line that starts with `---` before parsing, so anchors end with their document. */
-const splitYamlStream = (file: TextFile, from: number): Excerpt[] => {
+const splitYamlStream = (file: Source, from: number): Excerpt[] => {
   const excerpts: Excerpt[] = [];
   let start = from;
   for (const { 0: line, index } of file.text.matchAll(/(?<=^|\n)---[^\n]*\n?/g)) {
     if (!/^---\s*(#|$)/.test(line))
       throw new FileError(file.name, lineAt(file, index), 'invalid YAML. Write "---" on a line of its own.');
+    reserve(file, index, BYTES.document);
     excerpts.push({ file, start, end: index });
     start = index + line.length;
   }
   return [...excerpts, { file, start, end: file.text.length }];
 };
 
-const parseDocuments = (file: TextFile): Document[] => {
+const parseDocuments = (file: Source): Document[] => {
   const { documents, rest } = parseJsonStream(file);
   const next = file.text.slice(rest).search(/\S/);
   if (next < 0) return documents;
@@ -93,32 +103,32 @@ const parseDocuments = (file: TextFile): Document[] => {
 type Located = { readonly value: LoadedObject['value']; readonly path: Path };
 
 /** Any object with `items` is a list. The items of a typed list, such as EtcdClusterList, may omit their type. */
-const flattenLists = (value: unknown, path: Path): Located[] => {
-  if (Array.isArray(value)) return value.flatMap((item, index) => flattenLists(item, [...path, index]));
-  if (!isRecord(value)) return [];
+function* flattenLists(value: unknown, path: Path, withType = (item: unknown): unknown => item): Generator<Located> {
+  if (Array.isArray(value))
+    for (const [index, item] of value.entries()) yield* flattenLists(withType(item), [...path, index]);
+  if (!isRecord(value) || value.items === null) return;
   const { apiVersion, kind, items } = value;
-  if (items === null) return [];
-  if (!Array.isArray(items)) return [{ value, path }];
-  const withType = (item: unknown): unknown =>
+  if (!Array.isArray(items)) return yield { value, path };
+  yield* flattenLists(items, [...path, 'items'], (item) =>
     isRecord(item) && !item.kind && !item.apiVersion && typeof kind === 'string'
       ? { ...item, apiVersion, kind: kind.replace(/List$/, '') }
-      : item;
-  return flattenLists(items.map(withType), [...path, 'items']);
-};
+      : item,
+  );
+}
 
 /** The objects in a file of YAML documents or JSON objects. Throws a {@link FileError} if it is neither. */
 export const parseObjects = (file: TextFile): LoadedObject[] =>
-  parseDocuments(file).flatMap(({ value: document, excerpt }) => {
+  parseDocuments(toSource(file)).flatMap(({ value: document, excerpt }) => {
     const findLine = createLineFinder(excerpt);
-    return flattenLists(document, []).map(({ value, path }) => ({
-      value,
-      place: (field: Path = []) => formatPlace(file.name, findLine([...path, ...field])),
-    }));
+    return Array.from(flattenLists(document, []), ({ value, path }) => {
+      reserve(excerpt.file, excerpt.start, BYTES.object + BYTES.pathStep * path.length);
+      return { value, place: (field: Path = []) => formatPlace(file.name, findLine([...path, ...field])) };
+    });
   });
 
 /** Parses a kubeconfig, of which kubectl reads only the first document, even if that is empty. */
 export const parseFirstDocument = (source: TextFile): Loaded<unknown> => {
-  const file = withYamlLineBreaks(source);
+  const file = withYamlLineBreaks(toSource(source));
   const content = file.text.search(/^(?![ \t]*(?:#|$)|%)/m);
   const length = content < 0 ? -1 : file.text.slice(content).search(/\n(?:---|\.\.\.)(?:\s|$)/);
   const excerpt = { file, start: 0, end: length < 0 ? file.text.length : content + length + 1 };

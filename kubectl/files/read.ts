@@ -19,7 +19,7 @@ export class FileError extends Error {
   }
 }
 
-/** Parsing YAML takes up to 60 times the size of the text in memory. */
+/** Parsing a typical YAML manifest takes 60 times the size of its text in memory. */
 export const MAX_FILE_MIB = 16;
 export const MAX_FILE_BYTES = MAX_FILE_MIB * 2 ** 20;
 

@@ -1,13 +1,13 @@
 /** Converts one YAML document to the JSON value that kubectl makes of it. */
 import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type Scalar, type YAMLMap } from 'yaml';
 import { isRecord } from '../util/fields.ts';
-import { MAX_FILE_BYTES, MAX_FILE_MIB } from './read.ts';
+import { FileError, MAX_FILE_BYTES, MAX_FILE_MIB } from './read.ts';
 import { formatFloatKey, resolveScalar, type ScalarValue } from './scalars.ts';
+import { lineAt, reserve } from './source.ts';
 import {
   compose,
   type Excerpt,
   errorAt,
-  lineAt,
   MAX_DEPTH,
   rejectControlCharacters,
   TEMPLATE,
@@ -29,6 +29,8 @@ type Conversion = {
 export type AliasBudget = { bytes: number };
 export const createAliasBudget = (): AliasBudget => ({ bytes: MAX_FILE_BYTES });
 const BYTES_PER_VALUE = 16;
+/** The memory for the copy of a map or list. */
+const BYTES_PER_COPY = 100;
 
 const fail = ({ excerpt }: Conversion, node: unknown, problem: string): never => {
   throw errorAt(excerpt, (isNode(node) && node.range?.[0]) || 0, problem);
@@ -70,6 +72,7 @@ const expand = (conversion: Conversion, alias: Node, value: unknown, depth: numb
   if (conversion.budget.bytes < 0)
     fail(conversion, alias, `aliases expand to more than the limit of ${MAX_FILE_MIB} MiB. Use fewer of them.`);
   if (typeof value !== 'object' || value === null) return value;
+  reserve(conversion.excerpt.file, conversion.excerpt.start + (alias.range?.[0] ?? 0), BYTES_PER_COPY);
   if (depth >= MAX_DEPTH) fail(conversion, alias, TOO_DEEP);
   const copy = (inner: unknown): unknown => expand(conversion, alias, inner, depth + 1);
   return Array.isArray(value)
@@ -121,8 +124,11 @@ const convertNode = (conversion: Conversion, node: unknown, depth: number): unkn
   return value;
 };
 
-/** The syntax tree of a much larger document would exceed Node.js's default heap of 4 GiB. JSON needs no tree. */
+/** A larger document is refused at once, instead of after filling the memory with its syntax tree. */
 const MAX_DOCUMENT_MIB = 64;
+
+/** How much of a syntax tree's memory its value still takes once the tree is dropped. */
+const VALUE_SHARE = 0.1;
 
 /** Expects line breaks to be `\n`. Throws a FileError for a document that kubectl would not read. */
 export const parseYamlDocument = (excerpt: Excerpt, budget: AliasBudget): unknown => {
@@ -130,8 +136,20 @@ export const parseYamlDocument = (excerpt: Excerpt, budget: AliasBudget): unknow
     throw errorAt(excerpt, 0, `the YAML document is larger than ${MAX_DOCUMENT_MIB} MiB. Export it with -o json.`);
   rejectControlCharacters(excerpt);
   const conversion = { excerpt, anchors: new Map(), budget };
-  const root = compose(excerpt);
-  return toJsonValue(conversion, root, convertNode(conversion, root, 0));
+  const { root, bytes } = compose(excerpt);
+  const value = toJsonValue(conversion, root, convertNode(conversion, root, 0));
+  excerpt.file.memory.bytes += bytes * (1 - VALUE_SHARE);
+  return value;
+};
+
+/** Null if the tree does not fit into memory, or if the document is JSON that is not valid YAML. */
+const composeAgain = (excerpt: Excerpt): Node | null => {
+  try {
+    return compose(excerpt).root;
+  } catch (error) {
+    if (error instanceof FileError) return null;
+    throw error;
+  }
 };
 
 /**
@@ -141,7 +159,7 @@ export const parseYamlDocument = (excerpt: Excerpt, budget: AliasBudget): unknow
 export const createLineFinder = (excerpt: Excerpt): ((path: Path) => number) => {
   let root: Node | null | undefined;
   return (path) => {
-    root ??= compose(excerpt);
+    if (root === undefined) root = composeAgain(excerpt);
     let node: unknown = root;
     let offset = root?.range?.[0] ?? 0;
     for (const step of path) {

@@ -1,19 +1,14 @@
 /** Builds the syntax tree of one YAML document with the `yaml` package, adjusted to the grammar of kubectl's go-yaml. */
 import { Composer, CST, type ErrorCode, Lexer, type Node, Parser } from 'yaml';
-import { FileError, type TextFile } from './read.ts';
+import { FileError } from './read.ts';
+import { countMatches, lineAt, reserve, type Source } from './source.ts';
 
 /** The part of a file that holds one document. */
-export type Excerpt = { readonly file: TextFile; readonly start: number; readonly end: number };
+export type Excerpt = { readonly file: Source; readonly start: number; readonly end: number };
 
 /** Far more than any Kubernetes object needs, and little enough for recursive code. */
 export const MAX_DEPTH = 200;
 export const TOO_DEEP = `is nested more than ${MAX_DEPTH} levels deep. Check the brackets and the indentation.`;
-
-export const lineAt = ({ text }: TextFile, offset: number): number => {
-  let line = 1;
-  for (let at = text.indexOf('\n'); at >= 0 && at < offset; at = text.indexOf('\n', at + 1)) line++;
-  return line;
-};
 
 export const errorAt = ({ file, start }: Excerpt, offset: number, problem: string): FileError =>
   new FileError(file.name, lineAt(file, start + offset), problem);
@@ -86,13 +81,28 @@ const createAmbiguityCheck = (): ((lexeme: string) => string | undefined) => {
   };
 };
 
+/** The measured bytes that a lexeme adds to the library's trees. An indicator may imply a collection and empty nodes. */
+const treeBytes = (lexeme: string): number => {
+  const type = CST.tokenType(lexeme);
+  if (type === 'scalar') return 0;
+  if (type === 'space' || type === 'newline' || type === 'comment') return 100;
+  return type === 'seq-item-ind' || type === 'explicit-key-ind' ? 700 : 400;
+};
+
+/** The library joins a string from its lines and escapes, or from single characters if it is in double quotes. */
+const stringBytes = (lexeme: string): number =>
+  lexeme.length < 3 ? 0 : 200 * countMatches(lexeme, /[\n\\']/g) + (lexeme.startsWith('"') ? 40 * lexeme.length : 0);
+
 /** Checks the depth while parsing, because the library needs seconds to reach its own limit. */
-function* tokenize(excerpt: Excerpt, text: string): Generator<CST.Token> {
+function* tokenize(excerpt: Excerpt, text: string, tree: { bytes: number }): Generator<CST.Token> {
   const parser = new Parser();
   const findAmbiguity = createAmbiguityCheck();
   for (const lexeme of new Lexer().lex(text)) {
     const advice = findAmbiguity(lexeme);
     if (advice !== undefined) throw syntaxError(excerpt, text, parser.offset, advice);
+    const bytes = treeBytes(lexeme);
+    tree.bytes += bytes;
+    reserve(excerpt.file, excerpt.start + parser.offset, bytes + stringBytes(lexeme));
     yield* parser.next(lexeme);
     // The stack also holds the document and the current scalar.
     if (parser.stack.length > MAX_DEPTH + 2) throw errorAt(excerpt, parser.offset, TOO_DEEP);
@@ -100,11 +110,29 @@ function* tokenize(excerpt: Excerpt, text: string): Generator<CST.Token> {
   yield* parser.end();
 }
 
-/** The root node of a document, with all scalars as strings. Expects line breaks to be `\n`. */
-export const compose = (excerpt: Excerpt): Node | null => {
+/** The library creates an Error for every mistake, whose stack trace would take more memory than its nodes. */
+const withoutStackTraces = <T>(run: () => T): T => {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return run();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+};
+
+/**
+ * The root node of a document, with all scalars as strings, and the memory that was reserved for the tree. Expects line
+ * breaks to be `\n`.
+ */
+export const compose = (excerpt: Excerpt): { readonly root: Node | null; readonly bytes: number } => {
   const text = excerpt.file.text.slice(excerpt.start, excerpt.end);
   const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
-  const [document, next] = composer.compose(tokenize(excerpt, text), true, text.length);
+  const tree = { bytes: 0 };
+  const [document, next] = withoutStackTraces(() => {
+    const [first, second] = composer.compose(tokenize(excerpt, text, tree), true, text.length);
+    return [first, second];
+  });
   // Unlike the specification, go-yaml needs no space before a comment that follows a quote or a bracket.
   const error = document?.errors.find(({ code, pos }) => code !== 'MISSING_CHAR' || text[pos[0]] !== '#');
   if (error !== undefined) {
@@ -114,5 +142,5 @@ export const compose = (excerpt: Excerpt): Node | null => {
   if (next !== undefined) {
     throw errorAt(excerpt, next.range[0], 'kubectl ignores what follows "...". Separate documents with "---".');
   }
-  return document?.contents ?? null;
+  return { root: document?.contents ?? null, bytes: tree.bytes };
 };
