@@ -19,7 +19,8 @@ export const parseClusterIDFlag = (value: unknown): string | undefined => {
 export const parseTimeFlag = (flag: string, text: string, now: number, formats = TIME_FORMATS): string => {
   const parsed = parseTime(text, now) ?? { problem: `expected ${formats}` };
   if ('time' in parsed) return parsed.time;
-  throw new CommandError(`Invalid ${flag} value ${text}: ${parsed.problem}.`);
+  const hint = /^\d{4}-\d\d-\d\d$/.test(text) ? ' Put a time that contains a space in quotes.' : '';
+  throw new CommandError(`Invalid ${flag} value ${text}: ${parsed.problem}.${hint}`);
 };
 
 export const parseAtFlag = (text: string, now: number): ArchiveTarget => {

@@ -36,6 +36,8 @@ describe('kubectl etcd restore --at', () => {
       );
     for (const [args, error] of [
       [to('2026-01-01T00:20:00'), /no time zone/],
+      [to('2026-01-01 00:20:00'), /no time zone/],
+      [{ ...to('2026-01-01'), rest: ['00:20:00Z'] }, /Put a time that contains a space in quotes/],
       [to('2026-02-30T00:00:00Z'), /no such date/],
       [to('2026-01-01T25:00:00Z'), /no such date/],
       [to('5m', { clusterId: '../x' }), /hexadecimal/],
