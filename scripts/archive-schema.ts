@@ -89,6 +89,13 @@ const status: Schema = {
   },
 };
 
+/**
+ * Replaces `format: date-time`, which rejects a space for the T and only says "must be of type date-time". The
+ * conversion fails for a date such as 30 February.
+ */
+const TIME_RULE =
+  "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')";
+
 /** @param path the path of the source that contains this field */
 export const archiveTarget = (path: string): Schema => ({
   type: 'object',
@@ -101,7 +108,18 @@ export const archiveTarget = (path: string): Schema => ({
     },
   ],
   properties: {
-    time: time('Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'),
+    time: {
+      type: 'string',
+      maxLength: 64,
+      description:
+        'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.',
+      'x-kubernetes-validations': [
+        {
+          rule: TIME_RULE,
+          message: `${path}.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z`,
+        },
+      ],
+    },
     revision: {
       type: 'string',
       maxLength: 15,

@@ -950,7 +950,7 @@ export interface EtcdClusterBootstrapRestoreSourceEncryption {
  */
 export interface EtcdClusterBootstrapRestoreSourceArchive {
   /**
-   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.
    */
   time?: string;
   /**
@@ -1247,7 +1247,7 @@ export interface EtcdClusterRecoverySourceEncryption {
  */
 export interface EtcdClusterRecoverySourceArchive {
   /**
-   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.
    */
   time?: string;
   /**

@@ -315,7 +315,7 @@ export interface EtcdQuorumRestoreSourceEncryption {
  */
 export interface EtcdQuorumRestoreSourceArchive {
   /**
-   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.
    */
   time?: string;
   /**
@@ -1076,7 +1076,7 @@ export interface EtcdQuorumRecoverySourceEncryption {
  */
 export interface EtcdQuorumRecoverySourceArchive {
   /**
-   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.
    */
   time?: string;
   /**

@@ -293,7 +293,7 @@ export interface EtcdRestoreSourceEncryption {
  */
 export interface EtcdRestoreSourceArchive {
   /**
-   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.
+   * Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.
    */
   time?: string;
   /**

@@ -197,7 +197,7 @@ spec:
                             - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
                               message: 'spec.restore.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                           properties:
-                            time: {type: string, format: date-time, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'}
+                            time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')", message: spec.restore.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
                             revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                             latest: {type: boolean, description: Restores the last archived revision.}
                             closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
@@ -616,7 +616,7 @@ spec:
                             - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
                               message: 'spec.recovery.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                           properties:
-                            time: {type: string, format: date-time, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z.'}
+                            time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')", message: spec.recovery.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
                             revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                             latest: {type: boolean, description: Restores the last archived revision.}
                             closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}

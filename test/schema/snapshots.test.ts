@@ -164,6 +164,14 @@ describe('EtcdRestore', () => {
       assertRejected(await from({ archive: target }), /exactly one of time, revision, latest: true and closed: true/);
   });
 
+  it('accepts a time with a space for its T, and says what a time must look like', async () => {
+    const at = (time: string) => create('EtcdRestore', { ...spec, source: { archive: { time } } });
+    for (const time of ['2026-12-24 09:14:00Z', '2026-12-24 09:14:00.123456+02:00', '2028-02-29t09:14:00z'])
+      assertAccepted(await at(time));
+    for (const time of ['2026-12-24 09:14:00', '2026-12-24', '2027-02-29 09:14:00Z', '2026-12-24T24:00:00Z', '5m'])
+      assertRejected(await at(time), /archive\.time must be an existing date and time with its zone/);
+  });
+
   it('accepts the point-in-time example, whose time is immutable', async () => {
     const file = join(import.meta.dirname, '../../examples/restore-point-in-time.yaml');
     const example = parse(await readFile(file, 'utf8')).spec;
