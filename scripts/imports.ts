@@ -55,6 +55,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     // Old members vote, so every question about quorum includes them.
     ['cluster', 'takeover/state'],
     'store',
+    'agent-report.ts',
   ],
   'runtime/controllers/': [
     'queues.ts',

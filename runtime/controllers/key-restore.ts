@@ -37,7 +37,7 @@ const observeAgent = async (
   const ip = current?.status?.podIP;
   return {
     job,
-    report: end && parseKeysReport(end.message || `the agent ended with ${end.reason} (exit code ${end.exitCode})`),
+    report: end && parseKeysReport(end),
     progress:
       ip === undefined ? undefined : await ctx.askProgress(`${addressURL('http', ip, AGENT_PORT)}/progress`, signal),
   };

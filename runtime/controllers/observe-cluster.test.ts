@@ -71,7 +71,12 @@ describe('observing a Pod', () => {
       spec: { initContainers: [{ name: 'restore', resources: { limits: { memory: '256Mi' } } }], containers: [] },
       status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] },
     } as unknown as Stored<Pod>;
-    assert.equal(observedSeed(pod)?.problem, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
+    assert.deepEqual(observedSeed(pod)?.problem, {
+      reason: 'OutOfMemory',
+      exit: { step: 'restore', exitCode: 137 },
+      cause: 'OOMKilled',
+      detail: 'it needed more memory than 256Mi',
+    });
   });
 
   test('treats the Pod as terminating as soon as the API server has accepted its deletion, even if the cache is stale', async () => {

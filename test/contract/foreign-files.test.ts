@@ -8,7 +8,7 @@ import { CONTAINER, DATA_MOUNT, incarnationName } from '../../api/names.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { saveSnapshot } from '../../runtime/agent/files/save-snapshot.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { seedFailure } from '../../runtime/core/restore/seed-failures.ts';
+import { stepProblem } from '../../runtime/core/restore/seed-failures.fixture.ts';
 import { REVISION_BUMP, type SeedReport, seedPod } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { STORE_MOUNT } from '../../runtime/core/store/pvc.ts';
@@ -96,7 +96,7 @@ for (const version of etcdVersionCases) {
 
     const failsWith = (seeding: Promise<unknown>, reason: string): Promise<void> =>
       assert.rejects(seeding, ({ message }: Error) => {
-        assert.equal(seedFailure(message), reason, message);
+        assert.equal(stepProblem(message).reason, reason, message);
         return true;
       });
 

@@ -40,6 +40,9 @@ export const startKeysAgent = (...options: Parameters<typeof keysAgentCommand>) 
   return {
     kill: () => child.kill('SIGKILL'),
     /** The report is undefined if the agent was killed. */
-    ended: ended.then(([output, [code]]) => ({ code, report: code === null ? undefined : parseKeysReport(output) })),
+    ended: ended.then(([output, [code]]) => ({
+      code,
+      report: code === null ? undefined : parseKeysReport({ exitCode: code, message: output }),
+    })),
   };
 };

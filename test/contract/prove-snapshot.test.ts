@@ -13,6 +13,7 @@ import { fetchProof } from '../../runtime/agent/restore/prove-snapshot.ts';
 import { takeSnapshot } from '../../runtime/agent/snapshot/take-snapshot.ts';
 import { COMPARE, type ProofRequest, proofJob, RESTORE, SERVE } from '../../runtime/core/snapshots/proof-job.ts';
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
+import { parseProofReport } from '../../runtime/core/snapshots/reports.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { manifestKey, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
 import { etcdVersionCases } from '../e2e/variants.ts';
@@ -94,7 +95,10 @@ const runRestoreTest = async (
     sidecar.kill('SIGTERM');
     await (sidecar.exitCode ?? once(sidecar, 'close'));
   }
-  return JSON.parse(await readFile(report, 'utf8')) as ProofReport;
+  const message = await readFile(report, 'utf8');
+  const parsed = parseProofReport('compare', { exitCode: 0, message });
+  if (parsed.done) assert.deepEqual(parsed, JSON.parse(message), 'the controller reads every field');
+  return parsed;
 };
 
 for (const version of etcdVersionCases) {

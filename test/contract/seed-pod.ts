@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
-import { AGENT_COMMAND, parseSeedReport, type SeedReport } from '../../runtime/core/restore/seeding.ts';
+import { AGENT_COMMAND, readSeedReport, type SeedReport } from '../../runtime/core/restore/seeding.ts';
 import { freePorts } from '../free-ports.ts';
 import { type EtcdWorkbench, etcdBinary } from './etcd-process.ts';
 
@@ -56,5 +56,5 @@ export const runSeedPod = async (
     for (const child of sidecars) child.kill('SIGTERM');
     await Promise.all(sidecars.map((child) => child.exitCode ?? once(child, 'close')));
   }
-  return parseSeedReport(await readFile(message, 'utf8'));
+  return readSeedReport(JSON.parse(await readFile(message, 'utf8')));
 };

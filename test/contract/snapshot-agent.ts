@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import type { FetchRequest } from '../../runtime/agent/restore/fetch-snapshot.ts';
-import { parseReport } from '../../runtime/controllers/snapshots/snapshots.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
+import { parseSnapshotReport } from '../../runtime/core/snapshots/reports.ts';
 import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../../runtime/core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../../runtime/core/snapshots/snapshot-plan.ts';
 
@@ -71,7 +71,7 @@ export const snapshotAgent = async (
     return {
       code: code as number | null,
       signal: signal as NodeJS.Signals | null,
-      report: text === undefined ? undefined : parseReport(text),
+      report: text === undefined ? undefined : parseSnapshotReport({ exitCode: code ?? 1, message: text }),
       output,
     };
   });

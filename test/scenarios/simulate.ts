@@ -54,6 +54,7 @@ import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
 import type { Cause } from '../../runtime/core/report/status-input.ts';
+import { stepProblem } from '../../runtime/core/restore/seed-failures.fixture.ts';
 import { REVISION_BUMP, seedPodName } from '../../runtime/core/restore/seeding.ts';
 import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
 import type { OwnArchive } from '../../runtime/core/store/sources.ts';
@@ -825,7 +826,7 @@ const observedSeedOf = (sim: Simulation, pod: SimPod): ObservedSeed => ({
           snapshotBytes: 1,
           clusterID: pod.seed?.source === sim.archived?.name ? sim.archived?.clusterID : undefined,
         }),
-  problem: pod.phase === 'Failed' ? (sim.seedError ?? 'copy ended with 1: no database of etcd') : undefined,
+  problem: pod.phase === 'Failed' ? stepProblem(sim.seedError ?? 'copy ended with 1: no database of etcd') : undefined,
 });
 
 const isSchedulable = (sim: Simulation, pod: SimPod): boolean =>

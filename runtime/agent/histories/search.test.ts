@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MARKER_KINDS } from '../../core/archive/layout.ts';
-import { parseSearchReport } from '../../core/histories/search.ts';
+import { readSearchReport } from '../../core/histories/search.ts';
 import { ARCHIVE_URI, type Cluster, type Destination, openDestination, revisionOf } from './histories.fixture.ts';
 
 const RESTORE = { ifExists: 'Restore' } as const;
@@ -28,7 +28,7 @@ describe('the search for backups', () => {
     const second = await d.search({ ...RESTORE, uid: 'second' });
     assert.deepEqual([second.bump, await d.restore(second.source)], ['20000000000', []]);
     assert.equal((await d.search({ ...RESTORE, uid: 'third' })).bump, '40000000000');
-    assert.deepEqual(parseSearchReport(JSON.stringify(second)), second);
+    assert.deepEqual(readSearchReport(JSON.parse(JSON.stringify(second))), second);
   });
 
   test('restores, waits or starts empty as the spec says', async () => {

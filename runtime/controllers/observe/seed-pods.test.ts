@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerState, Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, SEED_ROLE } from '../../../api/names.ts';
+import { describeSeedProblem } from '../../core/restore/seed-failures.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { observedSeed } from './seed-pods.ts';
 
@@ -33,17 +34,20 @@ test('a seed Pod has succeeded when its last step has, whatever its sidecars do'
 
 test('a native sidecar that was killed does not hide the step that failed', () => {
   const seed = observe('Failed', { native: exited(137), fetch: exited(1, 'NotFound: k') }, { report: INITIALIZING });
-  assert.equal(seed?.problem, 'fetch ended with 1: NotFound: k');
+  assert.equal(seed?.problem && describeSeedProblem(seed.problem), 'fetch ended with 1: NotFound: k');
 });
 
 test('an injected init container is reported if it keeps the steps from starting', () => {
   const seed = observe('Failed', { setup: exited(1, 'no iptables'), fetch: INITIALIZING }, { report: INITIALIZING });
-  assert.equal(seed?.problem, 'setup ended with 1: no iptables');
+  assert.equal(seed?.problem && describeSeedProblem(seed.problem), 'setup ended with 1: no iptables');
 });
 
 test('an OOM kill of the fetch step names the limit to raise, and when it happened', () => {
   const fetch = { terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt: '1970-01-01T00:05:00Z' } };
   const seed = observe('Failed', { fetch }, { report: INITIALIZING });
-  assert.match(seed?.problem ?? '', /OOMKilled.*increase spec\.helperPods\.resources\.limits\.memory/);
+  assert.match(
+    seed?.problem === undefined ? '' : describeSeedProblem(seed.problem),
+    /OOMKilled.*increase spec\.helperPods\.resources\.limits\.memory/,
+  );
   assert.equal(seed?.failedAt, 300_000);
 });

@@ -2,7 +2,8 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import type { ObservedPod, ObservedSeed } from '../../core/cluster/observed.ts';
+import type { ObservedPod, ObservedSeed, SeedProblem } from '../../core/cluster/observed.ts';
+import { failedStep, outOfMemory, setupProblem } from '../../core/restore/seed-failures.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 import {
@@ -45,29 +46,33 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
   // An in-memory member that starts from a snapshot runs these steps in its own Pod.
   if (!isSeed(pod) && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
   const steps = relevantContainers(pod, ownContainers(pod));
-  const problems = steps.flatMap(({ name, image, state, lastState }) => {
+  const problems = steps.flatMap(({ name, image, state, lastState }): SeedProblem[] => {
     const terminated = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
     if (terminated !== undefined && terminated.exitCode !== 0) {
+      const { exitCode, reason, message = reason ?? '' } = terminated;
+      if (reason !== 'OOMKilled') return [failedStep(name, exitCode, message)];
       // An OOM-killed process cannot report the cause, so its last message is unrelated.
-      const killed =
-        terminated.reason === 'OOMKilled'
-          ? `OOMKilled: it needed more memory than ${memoryLimit(name, spec)}${name === 'fetch' ? FETCH_MEMORY_ADVICE : ''}`
-          : '';
-      const detail = killed || (terminated.message ?? terminated.reason ?? '').trim().split('\n').at(-1);
-      return [`${name} ended with ${terminated.exitCode}: ${detail}`];
+      const advice = name === 'fetch' ? FETCH_MEMORY_ADVICE : '';
+      return [outOfMemory(name, exitCode, `it needed more memory than ${memoryLimit(name, spec)}${advice}`)];
     }
     const { reason, message } = state?.waiting ?? {};
     // Omit the kubelet's message, which changes on every attempt and would cause a status update each time.
     if (reason?.includes('Image') === true)
-      return [`${name}: the image ${image} cannot be pulled (${reason.replace('ErrImagePull', 'ImagePullBackOff')})`];
-    return message === undefined || reason === 'PodInitializing' ? [] : [`${name}: ${reason}: ${message}`];
+      return [
+        setupProblem(
+          `${name}: the image ${image} cannot be pulled (${reason.replace('ErrImagePull', 'ImagePullBackOff')})`,
+        ),
+      ];
+    return message === undefined || reason === 'PodInitializing'
+      ? []
+      : [setupProblem(`${name}: ${reason}: ${message}`)];
   });
   const phase = podPhase(pod);
   const failed = steps.map(({ state }) => state?.terminated).find((end) => end !== undefined && end.exitCode !== 0);
   return {
     state: phase === 'Succeeded' ? 'succeeded' : phase === 'Failed' ? 'failed' : 'running',
     report: containerStatus(pod, SEED_CONTAINERS.main)?.state?.terminated?.message,
-    problem: problems[0] ?? status?.message,
+    problem: problems[0] ?? (status?.message === undefined ? undefined : setupProblem(status.message)),
     ...omitUndefined({ failedAt: milliseconds(failed?.finishedAt) }),
     createdFrom: metadata.annotations?.[ANNOTATIONS.restoring],
   };
@@ -81,5 +86,6 @@ export const observeSeed = async (
 ): Promise<ObservedSeed | undefined> => {
   const seed = observedSeed(pod);
   if (seed === undefined || seed.problem !== undefined) return seed;
-  return { ...seed, problem: await fetchSetupProblem(ctx, pod, ownContainers(pod), signal) };
+  const why = await fetchSetupProblem(ctx, pod, ownContainers(pod), signal);
+  return why === undefined ? seed : { ...seed, problem: setupProblem(why) };
 };

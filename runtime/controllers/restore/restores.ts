@@ -8,6 +8,7 @@ import type { ObservedSeed } from '../../core/cluster/observed.ts';
 import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { restoreStatus } from '../../core/restore/restore-report.ts';
 import { resolveSource } from '../../core/restore/restores.ts';
+import { setupProblem } from '../../core/restore/seed-failures.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { findOwnArchive } from '../../core/store/sources.ts';
 import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
@@ -71,7 +72,9 @@ const observeSeedPod = async (
   signal: AbortSignal,
 ): Promise<ObservedSeed | undefined> => {
   const observed = await observeSeed(ctx, pod, signal);
-  return observed === undefined ? undefined : { ...observed, problem: observed.problem ?? unschedulable(pod) };
+  const why = unschedulable(pod);
+  if (observed === undefined || why === undefined) return observed;
+  return { ...observed, problem: observed.problem ?? setupProblem(why) };
 };
 
 /** Maps the name of each of the cluster's Pods on an unavailable node to that node's name. */

@@ -7,6 +7,7 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { logTail } from '../../core/agent-report.ts';
 import { archiveDirectory, isSameArchive } from '../../core/archiver/settings.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
@@ -17,6 +18,7 @@ import {
   type ProofReport,
   planProof,
 } from '../../core/snapshots/proof-plan.ts';
+import { parseProofReport, unknownFailure } from '../../core/snapshots/reports.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import type { ArchiveProofRequest } from '../../core/store/archive.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
@@ -48,32 +50,10 @@ const MAX_RESTARTS = 2;
 export const proofRequest = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>): string | undefined =>
   metadata.annotations?.[ANNOTATIONS.prove]?.slice(0, MAX_REQUEST_LENGTH);
 
-const lastLines = (text: string | undefined): string => (text ?? '').trim().split('\n').slice(-3).join(' ').slice(-700);
-
-/**
- * Parses the agent's termination message, which holds its report or, if it could not write one, the tail of its log.
- */
-const parseAgentReport = (container: string, message: string): ProofReport => {
-  try {
-    const report = JSON.parse(message) as Partial<ProofReport> | null;
-    if (report?.done === true && typeof report.revision === 'string' && Array.isArray(report.compared)) {
-      return report as ProofReport;
-    }
-    if (report?.done === false) return { done: false, reason: String(report.reason), message: String(report.message) };
-  } catch {
-    // The message is a log tail rather than a report, so use it as is.
-  }
-  return {
-    done: false,
-    reason: 'Unknown',
-    message: `${container}: ${lastLines(message) || 'exited without a message'}`,
-  };
-};
-
 const parseEtcdutlFailure = (message: string): ProofReport => ({
   done: false,
   reason: /no space left/i.test(message) ? 'NoRoom' : 'Unrestorable',
-  message: `etcdutl cannot restore the snapshot: ${lastLines(message)}`,
+  message: `etcdutl cannot restore the snapshot: ${logTail(message)}`,
 });
 
 /** Returns the result of a finished Pod: the report of its first failed container, or else of its last container. */
@@ -82,16 +62,11 @@ const readPodReport = (pod: Stored<Pod>): ProofReport => {
   for (const name of [FETCH, RESTORE, COMPARE]) {
     const end = containerStatus(pod, name)?.state?.terminated;
     if (end === undefined || (end.exitCode === 0 && name !== COMPARE)) continue;
-    if (end.reason === 'OOMKilled')
-      return { done: false, reason: 'Unknown', message: `${name} ran out of memory and was killed` };
-    return name === RESTORE ? parseEtcdutlFailure(end.message ?? '') : parseAgentReport(name, end.message ?? '');
+    if (end.reason === 'OOMKilled') return unknownFailure(`${name} ran out of memory and was killed`);
+    return name === RESTORE ? parseEtcdutlFailure(end.message ?? '') : parseProofReport(name, end);
   }
   const detail = [status?.reason, status?.message].filter((one) => one !== undefined).join(': ');
-  return {
-    done: false,
-    reason: 'Unknown',
-    message: `its Pod terminated: ${detail === '' ? 'no reason was reported' : detail}`,
-  };
+  return unknownFailure(`its Pod terminated: ${detail === '' ? 'no reason was reported' : detail}`);
 };
 
 /** Describes how etcd exited on the restored data. Returns undefined while it is running or may still start. */
@@ -100,7 +75,7 @@ const describeEtcdExit = (pod: Stored<Pod>): string | undefined => {
   if (etcd === undefined || etcd.restartCount < MAX_RESTARTS) return undefined;
   const { message, exitCode, reason } = etcd.lastState?.terminated ?? {};
   if (reason === 'OOMKilled') return undefined;
-  return `exit code ${exitCode ?? '?'}: ${lastLines(message)}`;
+  return `exit code ${exitCode ?? '?'}: ${logTail(message)}`;
 };
 
 const observedProofJob = async (

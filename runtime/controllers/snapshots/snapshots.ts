@@ -6,11 +6,11 @@ import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/et
 import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { readOtherHistory } from '../../core/archiver/reports.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import { ancestryOf } from '../../core/histories/ancestry.ts';
 import { lastSnapshotName } from '../../core/snapshots/last-snapshot.ts';
 import { recordedResult } from '../../core/snapshots/recorded-result.ts';
+import { parseSnapshotReport } from '../../core/snapshots/reports.ts';
 import {
   AGENT_PORT,
   SCHEDULE_LABEL,
@@ -19,14 +19,12 @@ import {
   snapshotJobName,
 } from '../../core/snapshots/snapshot-job.ts';
 import {
-  type AgentReport,
   blockedStatus,
   type ObservedCluster,
   type ObservedJob,
   planSnapshot,
   type SnapshotObserved,
 } from '../../core/snapshots/snapshot-plan.ts';
-import { ManifestUnreadable, parseManifest } from '../../core/store/manifest.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { rootSecretName } from '../certificates/in-use-secrets.ts';
 import { clusterKey } from '../context.ts';
@@ -89,39 +87,6 @@ export const observedCluster = (
   };
 };
 
-/**
- * Parses the agent's termination message, which holds its report or, if it could not write one, the tail of its log.
- */
-export const parseReport = (
-  message: string,
-  end?: { readonly reason?: string; readonly exitCode: number },
-): AgentReport => {
-  try {
-    const value: unknown = JSON.parse(message);
-    if (typeof value !== 'object' || value === null || !('done' in value)) throw new TypeError('no report');
-    const report = value as Record<string, unknown>;
-    if (report.done === true && typeof report.uri === 'string' && typeof report.key === 'string') {
-      return {
-        done: true,
-        uri: report.uri,
-        key: report.key,
-        manifest: parseManifest(JSON.stringify(report.manifest)),
-        ...(typeof report.retention === 'object' && report.retention !== null ? { retention: report.retention } : {}),
-        ...omitUndefined({ otherHistory: readOtherHistory(report.otherHistory) }),
-      };
-    }
-    return { done: false, reason: String(report.reason ?? 'Unknown'), message: String(report.message ?? '') };
-  } catch (error) {
-    const how = end === undefined ? '' : ` (${end.reason ?? 'Error'}, exit code ${end.exitCode})`;
-    const detail = error instanceof ManifestUnreadable ? error.message : message.trim().split('\n').slice(-3).join(' ');
-    return {
-      done: false,
-      reason: 'Unknown',
-      message: detail === '' ? `the agent exited without a message${how}` : detail,
-    };
-  }
-};
-
 /** A Pod counts as lost if it still exists this long after its grace period. */
 const LOST_MS = 30_000;
 
@@ -144,7 +109,7 @@ const observedJob = async (
       isAgentRunning: isRunning,
       report:
         end !== undefined
-          ? known(parseReport(end.message ?? '', end))
+          ? known(parseSnapshotReport(end))
           : unknown(ended === undefined ? 'its Pod no longer exists' : 'its Pod failed before the agent started'),
       lostNode:
         current !== undefined && isLost(current, ctx.clock.now()) ? (current.spec?.nodeName ?? 'its node') : undefined,

@@ -98,12 +98,21 @@ export type ObservedVolumeNode = {
   readonly node: ObservedNode;
 };
 
+export type SeedProblem = {
+  readonly reason: Reason;
+  /** The step that failed. Absent if the Pod cannot start, or its report is missing or invalid. */
+  readonly exit?: { readonly step: string; readonly exitCode: number };
+  /** The step's own name for its error. */
+  readonly cause?: string;
+  readonly detail: string;
+};
+
 export type ObservedSeed = {
   readonly state: 'running' | 'succeeded' | 'failed';
   /** The last output of the container that reports the result. */
   readonly report: string | undefined;
   /** The first container that failed, is crash-looping or cannot start, with its last output. */
-  readonly problem: string | undefined;
+  readonly problem: SeedProblem | undefined;
   /** The source that the Pod was created from. Only set if it restores a snapshot. */
   readonly createdFrom?: string | undefined;
   /** When the failed step terminated. */

@@ -13,12 +13,12 @@ import type { Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { currentSearch, searchFingerprint } from '../restore/initial-source.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
-import { seedFailure, withoutStep } from '../restore/seed-failures.ts';
+import { describeCause, NO_REPORT, seedResult } from '../restore/seed-failures.ts';
 import { archiveLocation } from '../store/archive.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { locationName, readLocation } from '../store/stores.ts';
-import { parseSearchReport, type SearchReport, searchPodName } from './search.ts';
+import { readSearchReport, type SearchReport, searchPodName } from './search.ts';
 import { combineReports, withAdvice } from './two-stores.ts';
 
 /** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
@@ -31,16 +31,11 @@ const VALID_MS = { start: 120_000, retry: 20_000, undecided: 300_000 };
 /** The report of a Pod that finished while the controller was down says nothing about the present. */
 const MAX_REPORT_AGE_MS = 900_000;
 
-const reportOf = ({
-  name,
-  state,
-  report = '',
-  problem = 'it terminated without a report',
-}: ObservedSearchPod): SearchReport =>
-  (state === 'succeeded' ? parseSearchReport(report) : undefined) ?? {
-    reason: seedFailure(problem),
-    message: `the cluster does not start until Pod ${name} has read its backup destination: ${withoutStep(problem)}`,
-  };
+const reportOf = (pod: ObservedSearchPod): SearchReport => {
+  const { report, problem = NO_REPORT } = seedResult(pod, readSearchReport);
+  const message = `the cluster does not start until Pod ${pod.name} has read its backup destination: ${describeCause(problem)}`;
+  return report ?? { reason: problem.reason, message };
+};
 
 const blocked = ({ reason, message }: SearchReport, recheckMs: number): Step =>
   reason === 'BackupExists' ? { do: 'AskHuman', reason, message } : wait(reason as Reason, message, recheckMs);
@@ -64,7 +59,8 @@ const endSearch = ({ quorum }: Unbootstrapped, first: ObservedSearchPod, second?
   const pods = second === undefined ? [first] : [first, second];
   const report = second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
   // A search that merely failed must not discard a volume that took hours to restore.
-  const hasFailed = report.reason !== undefined && pods.some(({ state }) => state !== 'succeeded');
+  const hasFailed =
+    report.reason !== undefined && pods.some((pod) => seedResult(pod, readSearchReport).report === undefined);
   const last = hasFailed ? currentSearch(quorum) : undefined;
   const kept = omitUndefined({ source: last?.source, bump: last?.bump });
   return { do: 'EndSearch', pods: pods.map(named), result: { request: searchFingerprint(quorum), ...kept, ...report } };

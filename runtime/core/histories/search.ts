@@ -5,15 +5,25 @@ import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
-import { ANNOTATIONS, isClusterID, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { plainText } from '../../../api/util/plain-text.ts';
+import {
+  decimal,
+  etcdID,
+  invalid,
+  list,
+  matching,
+  object,
+  oneOf,
+  optional,
+  type Reader,
+  text,
+} from '../agent-report.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { requestVariable } from '../store/request-env.ts';
-import { isRevision } from '../store/sources.ts';
 import { storeAccess } from '../store/stores.ts';
 import type { StartRequest } from './start.ts';
 
@@ -31,40 +41,30 @@ export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, '
 
 export const MAX_PARENTS = 16;
 
-const isID = (value: unknown): value is string => typeof value === 'string' && isClusterID(value);
-const isDecimal = (value: unknown): value is string => typeof value === 'string' && isRevision(value);
-/** A tenant controls the Pod, and the path must not leave the cluster's own directories. */
-const isPath = (value: unknown): value is string =>
-  typeof value === 'string' && /^(_archive\/starts)?\/[^/$]{1,300}\.db$/.test(value);
+const readSourceFields = object({
+  // The path must not leave the cluster's own directories.
+  path: optional(matching(/^(_archive\/starts)?\/[^/$\p{Cc}\p{Cf}]{1,300}\.db$/u)),
+  clusterID: optional(etcdID),
+  revision: optional(decimal),
+});
 
-/** Returns undefined unless the termination message is a valid report. */
-export const parseSearchReport = (text: string): SearchReport | undefined => {
-  try {
-    const { reason, message, source, bump, parents } = JSON.parse(text);
-    const { path, clusterID, revision } = source ?? {};
-    const isValid =
-      [undefined, 'BackupExists', 'ArchiveOpen'].includes(reason) &&
-      (bump === undefined || isDecimal(bump)) &&
-      (source === undefined ||
-        (isPath(path) && clusterID === undefined && revision === undefined) ||
-        ((path === undefined || isPath(path)) && isID(clusterID) && isDecimal(revision))) &&
-      (parents ?? []).every((one: Record<string, unknown>) => isID(one.clusterID) && isDecimal(one.revision));
-    if (!isValid) return undefined;
-    return {
-      message: plainText(message, 2_000),
-      ...omitUndefined({
-        reason,
-        bump,
-        source: source && omitUndefined({ path, clusterID, revision }),
-        parents: parents
-          ?.slice(0, MAX_PARENTS)
-          .map((one: Record<string, string>) => ({ clusterID: one.clusterID, revision: one.revision })),
-      }),
-    };
-  } catch {
-    return undefined;
-  }
+/** A snapshot, a revision of a cluster, or both. */
+const readSource: Reader<NonNullable<SearchReport['source']>> = (value) => {
+  const source = readSourceFields(value);
+  const { path, clusterID, revision } = source;
+  const isComplete = clusterID === undefined ? path !== undefined && revision === undefined : revision !== undefined;
+  return isComplete ? source : invalid();
 };
+
+const readParents = list(object({ clusterID: etcdID, revision: decimal }), Number.POSITIVE_INFINITY);
+
+export const readSearchReport: Reader<SearchReport> = object({
+  reason: optional(oneOf(['BackupExists', 'ArchiveOpen'])),
+  message: text(2_000),
+  source: optional(readSource),
+  bump: optional(decimal),
+  parents: optional((value) => readParents(value).slice(0, MAX_PARENTS)),
+});
 
 /** Each store has a Pod of its own, because a Pod has only one workload identity. */
 export const searchPodName = (cluster: string, isSecond: boolean): string =>

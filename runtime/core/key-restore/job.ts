@@ -9,8 +9,24 @@ import { SNAPSHOT_APP, withNameSuffix } from '../../../api/names.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { plainText } from '../../../api/util/plain-text.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
+import {
+  amount,
+  decimal,
+  etcdID,
+  failureFields,
+  ifValid,
+  list,
+  matching,
+  object,
+  oneOf,
+  optional,
+  outcome,
+  parseOutcome,
+  type Reader,
+  type Termination,
+  text,
+} from '../agent-report.ts';
 import { AGENT_COMMAND } from '../restore/seeding.ts';
 import { agentJob } from '../snapshots/agent-job.ts';
 import { mountMemberSecrets } from '../snapshots/member-access.ts';
@@ -120,24 +136,30 @@ export const keysJob = (options: KeysJobOptions): Job => {
   });
 };
 
-const MAX_MESSAGE_LENGTH = 1_000;
+const readSample = object({
+  outcome: oneOf(KEY_OUTCOMES.filter((one) => one !== 'unchanged')),
+  key: matching(/^[!-~]{0,100}$/),
+});
 
-const isResult = (keys: KeyResult | undefined): keys is KeyResult =>
-  KEY_OUTCOMES.every((outcome) => Number.isSafeInteger(keys?.[outcome]));
+const readKeyResult: Reader<KeyResult> = object({
+  clusterID: etcdID,
+  revision: decimal,
+  sourceRevision: decimal,
+  sourceTime: optional(text(50)),
+  created: amount,
+  reverted: amount,
+  deleted: amount,
+  unchanged: amount,
+  changedMeanwhile: amount,
+  leaseExpired: amount,
+  sizeBytes: amount,
+  sample: optional(list(readSample, 15)),
+});
 
-/** A message that is not a report is the end of the log of an agent that crashed. */
-export const parseKeysReport = (text: string): KeysReport => {
-  try {
-    const { done, keys, reason, message } = JSON.parse(text);
-    if (done === true && isResult(keys)) return { done, keys };
-    if (Object.hasOwn(REASONS, reason))
-      return { done: false, reason, message: plainText(message, MAX_MESSAGE_LENGTH), ...(isResult(keys) && { keys }) };
-  } catch {
-    // Reported below.
-  }
-  return {
-    done: false,
-    reason: 'RestoreFailed',
-    message: plainText(text.slice(-MAX_MESSAGE_LENGTH), MAX_MESSAGE_LENGTH),
-  };
-};
+const readReport: Reader<KeysReport> = outcome(
+  object({ done: oneOf([true]), keys: readKeyResult }),
+  object({ ...failureFields, reason: oneOf(Object.keys(REASONS) as Reason[]), keys: ifValid(readKeyResult) }),
+);
+
+export const parseKeysReport = (end: Termination): KeysReport =>
+  parseOutcome<KeysReport>(end, readReport, (message) => ({ done: false, reason: 'RestoreFailed', message }));

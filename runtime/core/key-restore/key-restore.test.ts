@@ -122,7 +122,7 @@ describe('an EtcdRestore of keys', () => {
     ],
     [
       'fails with a crash',
-      { job: { ...job, state: 'failed' }, report: parseKeysReport('x') },
+      { job: { ...job, state: 'failed' }, report: parseKeysReport({ exitCode: 1, message: 'x' }) },
       'Failed RestoreFailed Wait',
     ],
     ["deletes its Job's copy of the data", { job, status: { phase: 'Complete' } }, '  DeleteJob'],

@@ -10,6 +10,7 @@ import type { Step } from '../cluster/steps.ts';
 import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
 import { buildLossStatus } from '../report/loss.ts';
+import { outOfMemory } from '../restore/seed-failures.ts';
 import { awaitSeed } from '../restore/seeded.ts';
 import { REVISION_BUMP, revisionBump } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
@@ -579,7 +580,7 @@ describe("a recovery from the cluster's own archive", () => {
       const seed = {
         state: 'failed',
         report: undefined,
-        problem: 'OOMKilled',
+        problem: outOfMemory('fetch', 137, 'it needed more memory than 512Mi'),
         failedAt: s.observed.now - agoMs,
       } as const;
       const pods = [{ ...pod, name: 'demo-0-nnnnn-seed', phase: 'Failed', createdAt: 0, seed } as const];

@@ -9,6 +9,7 @@ import type { Step } from '../cluster/steps.ts';
 import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
 import { restoring } from './restoring.fixture.ts';
+import { stepProblem } from './seed-failures.fixture.ts';
 import { REVISION_BUMP } from './seeding.ts';
 
 const RUNNING = `
@@ -119,7 +120,7 @@ const withSeed =
                         ? ('succeeded' as const)
                         : ('failed' as const),
                   report: typeof seed === 'object' && 'report' in seed ? seed.report : undefined,
-                  problem: typeof seed === 'object' && 'problem' in seed ? seed.problem : undefined,
+                  problem: typeof seed === 'object' && 'problem' in seed ? stepProblem(seed.problem) : undefined,
                 },
               },
             ]),

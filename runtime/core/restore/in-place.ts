@@ -27,7 +27,6 @@ import {
 } from '../repair/lost-nodes.ts';
 import { archivedRevisions } from '../store/sources.ts';
 import { findClusterBlocker, isStillRequested, nextRestore, type Restoring } from './restores.ts';
-import { seedFailure } from './seed-failures.ts';
 import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
 import { isAboveSeenRevisions, isSeedPod, REVISION_BUMP, revisionBump, seedPodName } from './seeding.ts';
 
@@ -306,15 +305,9 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
   if (seed === undefined && source.is === 'unknown') {
     return abandon(s, record, { reason: source.reason, why: source.why });
   }
-  if (seed !== undefined && !seed.deleting && isTerminal(seed)) {
-    const reason = seedFailure(seed.seed?.problem);
-    if (isPermanent(reason, source)) {
-      return abandon(s, record, {
-        reason,
-        why: seed.seed?.problem?.replace(/^\S+ ended with \d+: (\w+: )?/, '') ?? reason,
-      });
-    }
-  }
+  const failure = seed !== undefined && !seed.deleting && isTerminal(seed) ? seed.seed?.problem : undefined;
+  if (failure !== undefined && isPermanent(failure.reason, source))
+    return abandon(s, record, { reason: failure.reason, why: failure.detail });
   const createSeedPod: Step =
     source.is === 'unknown'
       ? wait(source.reason, source.why, RETRY_MS)

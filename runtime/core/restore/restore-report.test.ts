@@ -3,6 +3,7 @@ import { describe, test } from 'node:test';
 import type { EtcdQuorumPastRestore, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { describeLostData, type RestoreObserved, restoreStatus } from './restore-report.ts';
 import { restoring } from './restoring.fixture.ts';
+import { failedStep } from './seed-failures.ts';
 
 const at = new Date(0).toISOString();
 const verified = { at, revision: '20', keys: '3', sha256: 'a'.repeat(64), clusterID: 'c1' };
@@ -90,9 +91,13 @@ describe('the status of an EtcdRestore', () => {
       [
         observed(
           { restoring: restoring() },
-          { seed: { state: 'failed', report: undefined, problem: 'fetch ended with 1: Unavailable: 503' } },
+          { seed: { state: 'failed', report: undefined, problem: failedStep('fetch', 1, 'Unavailable: 503') } },
         ),
         'Verifying False StoreUnreachable',
+      ],
+      [
+        observed({ restoring: restoring() }, { seed: { state: 'succeeded', report: '{}', problem: undefined } }),
+        'Verifying False SeedingFailed',
       ],
       [
         observed({ restoring: restoring(), operation: { ...adding, kind: 'RestoreInPlace', id: 'op1' } }),

@@ -15,7 +15,8 @@ import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
 import { describePoint } from '../store/sources.ts';
 import { findClusterBlocker, findRestoreBlocker, isObsolete, type Restoring } from './restores.ts';
-import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
+import { describeSeedProblem, seedResult } from './seed-failures.ts';
+import { readSeedReport } from './seeding.ts';
 
 export type RestoreObserved = {
   readonly now: Instant;
@@ -112,12 +113,12 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
   if (refused !== undefined && (seed === undefined || of.verified !== undefined))
     return { phase: 'Verifying', reason: 'PodRefused', message: refused.message ?? '' };
   if (of.verified === undefined) {
-    const problem = seed?.problem;
+    const { problem } = seedResult(seed, readSeedReport);
     return {
       phase: 'Verifying',
-      reason: problem === undefined ? 'RestoreVerifying' : seedFailure(problem),
+      reason: problem?.reason ?? 'RestoreVerifying',
       message:
-        (problem && withoutRepeatedReason(problem)) ??
+        (problem && describeSeedProblem(problem)) ??
         `restoring ${of.uri} to a new volume of ${of.target} and verifying it there; the cluster keeps serving its current data`,
     };
   }

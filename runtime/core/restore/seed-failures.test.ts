@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
+import { stepProblem } from './seed-failures.fixture.ts';
+import { describeSeedProblem, outOfMemory, setupProblem } from './seed-failures.ts';
 
 describe('the reason for a seed failure', () => {
   test("is derived from the prefix of the agent's message", () => {
@@ -19,7 +20,19 @@ describe('the reason for a seed failure', () => {
       ['fetch ended with 1: ENOSPC: no space left on device, write', 'VolumeFull'],
       ['fetch ended with 1: SnapshotKeyUnusable: the Secret keys holds none', 'SnapshotKeyUnusable'],
       ['fetch ended with 1: VolumeTooSmall: the new volume has 1 bytes free', 'VolumeFull'],
-      ['restore ended with 137: OOMKilled: it needed more memory than 256Mi', 'OutOfMemory'],
+    ] as const) {
+      assert.equal(stepProblem(message).reason, reason, message);
+    }
+  });
+
+  test("is OutOfMemory only for the steps that have the members' limit", () => {
+    assert.equal(outOfMemory('restore', 137, 'it needed more memory than 256Mi').reason, 'OutOfMemory');
+    assert.equal(outOfMemory('fetch', 137, 'it needed more memory than 512Mi').reason, 'SeedingFailed');
+  });
+
+  test('names what the kubelet or the scheduler misses', () => {
+    for (const [message, reason] of [
+      ['broken', 'SeedingFailed'],
       ['fetch: CreateContainerConfigError: secret "keys" not found', 'SecretMissing'],
       [
         "fetch: CreateContainerConfigError: couldn't find key AWS_SECRET_ACCESS_KEY in Secret team-a/keys",
@@ -27,24 +40,25 @@ describe('the reason for a seed failure', () => {
       ],
       ['0/3 nodes are available: persistentvolumeclaim "backups" not found.', 'StoreMissing'],
     ] as const) {
-      assert.equal(seedFailure(message), reason, message);
+      assert.equal(setupProblem(message).reason, reason, message);
     }
   });
 
   test('is SeedingFailed for any other message', () => {
     for (const message of [
-      undefined,
       'copy ended with 1: no database of etcd',
       'restore ended with 1: NotFound',
-      'fetch ended with 137: OOMKilled: it needed more memory than 512Mi',
-      'broken',
+      'fetch ended with 1: constructor: is no cause',
     ]) {
-      assert.equal(seedFailure(message), 'SeedingFailed', message);
+      assert.equal(stepProblem(message).reason, 'SeedingFailed', message);
     }
   });
 });
 
 test('a message does not repeat its reason', () => {
-  assert.equal(withoutRepeatedReason('fetch ended with 1: ArchiveTargetUnavailable: a gap'), 'a gap');
-  assert.equal(withoutRepeatedReason('fetch ended with 1: ENOSPC: full'), 'fetch ended with 1: ENOSPC: full');
+  assert.equal(describeSeedProblem(stepProblem('fetch ended with 1: ArchiveTargetUnavailable: a gap')), 'a gap');
+  assert.equal(
+    describeSeedProblem(stepProblem('fetch ended with 1: ENOSPC: full')),
+    'fetch ended with 1: ENOSPC: full',
+  );
 });

@@ -12,8 +12,8 @@ import type { MemoryFill, ObjectName, Step } from '../cluster/steps.ts';
 import { restartConfig } from '../pods/member-config.ts';
 import { checkMemberSpecs, isTerminal, placement, wasBegun } from '../pods/member-predicates.ts';
 import { isTerminatingOnUnavailableNode, type NodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
-import { seedFailure, withoutRepeatedReason } from './seed-failures.ts';
-import { parseSeedReport, type SeedReport, seedPodName } from './seeding.ts';
+import { describeSeedProblem, NO_REPORT, seedResult, setupProblem } from './seed-failures.ts';
+import { readSeedReport, type SeedReport, seedPodName } from './seeding.ts';
 
 /**
  * How long a failed seed Pod is kept before a retry. This lets the user read its logs, without adding much delay after
@@ -85,14 +85,14 @@ export const awaitSeed = (
   const loss = seedNodeLoss(s, seed, volume);
   if (loss !== undefined) return onLoss(loss);
   if (seed.deleting) return wait(messages.reason, `waiting for ${seed.name} to terminate`, RETRY_MS);
-  const report = seed.seed?.report === undefined ? undefined : parseSeedReport(seed.seed.report);
-  if (seed.seed?.state === 'succeeded' && report !== undefined) return report;
-  const problem = seed.seed?.problem ?? seed.unschedulable;
+  const result = seedResult(seed.seed, readSeedReport);
+  if (result.report !== undefined) return result.report;
+  const problem = result.problem ?? (seed.unschedulable === undefined ? undefined : setupProblem(seed.unschedulable));
   const hint = messages.failing === undefined ? '' : `; ${messages.failing}`;
   if (isTerminal(seed)) {
-    const reason = seedFailure(problem);
+    const { reason } = problem ?? NO_REPORT;
     const requeueAfterMs = hasTrait(reason, 'badSnapshot') ? BAD_SNAPSHOT_RETRY_MS : SEED_RETRY_MS;
-    const why = `Pod ${seed.name}: ${withoutRepeatedReason(problem ?? 'terminated without a report')}${hint}`;
+    const why = `Pod ${seed.name}: ${describeSeedProblem(problem ?? NO_REPORT)}${hint}`;
     // Folding an archive can take longer than the delay, which would leave no time to report the failure.
     return s.observed.now - (seed.seed?.failedAt ?? seed.createdAt) < requeueAfterMs
       ? wait(reason, why, RETRY_MS)
@@ -100,7 +100,7 @@ export const awaitSeed = (
   }
   return problem === undefined
     ? wait(messages.reason, messages.filling, RETRY_MS)
-    : wait(seedFailure(problem), `Pod ${seed.name}: ${withoutRepeatedReason(problem)}${hint}`, RETRY_MS);
+    : wait(problem.reason, `Pod ${seed.name}: ${describeSeedProblem(problem)}${hint}`, RETRY_MS);
 };
 
 /**
@@ -158,7 +158,6 @@ export const awaitStart = (
     };
   }
   const problem = pod.container.state === 'running' ? undefined : pod.seed?.problem;
-  if (problem !== undefined)
-    return wait(seedFailure(problem), `Pod ${pod.name}: ${withoutRepeatedReason(problem)}`, RETRY_MS);
+  if (problem !== undefined) return wait(problem.reason, `Pod ${pod.name}: ${describeSeedProblem(problem)}`, RETRY_MS);
   return isLeading ? status : wait(messages.reason, messages.starting, STARTING_RECHECK_MS);
 };

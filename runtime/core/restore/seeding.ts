@@ -23,6 +23,7 @@ import {
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
+import { amount, decimal, ifValid, matching, object, oneOf, type Reader, text } from '../agent-report.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { agentTokenOption, PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
@@ -428,35 +429,23 @@ export type SeedReport = {
     | undefined;
 };
 
-const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+const word = ifValid(text(100));
 
-/** Parses the agent's report, or returns undefined if the message is not a valid report. */
-export const parseSeedReport = (message: string): SeedReport | undefined => {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(message);
-  } catch {
-    return undefined;
-  }
-  if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const { revision, sha256, snapshotBytes, takenAt, keys, version, clusterID, hash, closed, warning } =
-    parsed as Record<string, unknown>;
-  const opened =
-    typeof keys === 'string' && /^\d{1,19}$/.test(keys)
-      ? { keys: BigInt(keys), etcdVersion: textOf(version), clusterID: textOf(clusterID), hash: textOf(hash) }
-      : undefined;
-  return typeof revision === 'string' &&
-    /^\d{1,19}$/.test(revision) &&
-    typeof sha256 === 'string' &&
-    /^[0-9a-f]{64}$/.test(sha256) &&
-    typeof snapshotBytes === 'number'
-    ? {
-        revision: BigInt(revision),
-        sha256,
-        snapshotBytes,
-        ...(typeof takenAt === 'string' ? { takenAt } : {}),
-        ...(closed === true ? { closed } : {}),
-        ...omitUndefined({ sourceClusterID: textOf(clusterID), opened, warning: textOf(warning)?.slice(0, 300) }),
-      }
-    : undefined;
+const readFields = object({
+  revision: decimal,
+  sha256: matching(/^[0-9a-f]{64}$/),
+  snapshotBytes: amount,
+  takenAt: word,
+  closed: ifValid(oneOf([true])),
+  warning: ifValid(text(300)),
+  clusterID: word,
+  keys: ifValid(decimal),
+  version: word,
+  hash: word,
+});
+
+export const readSeedReport: Reader<SeedReport> = (value) => {
+  const { revision, clusterID, keys, version, hash, ...rest } = readFields(value);
+  const opened = keys === undefined ? undefined : { keys: BigInt(keys), etcdVersion: version, clusterID, hash };
+  return { revision: BigInt(revision), ...rest, ...omitUndefined({ sourceClusterID: clusterID, opened }) };
 };

@@ -8,7 +8,7 @@ import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen
 import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { readArchiveProof } from '../archiver/reports.ts';
+import type { Failure } from '../agent-report.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
@@ -33,7 +33,7 @@ export type ProofReport =
       readonly remark?: string;
       readonly archive?: ArchiveProofReport;
     }
-  | { readonly done: false; readonly reason: string; readonly message: string };
+  | Failure;
 
 export type ObservedProofJob = ObservedAgentJob & {
   /** The value of the annotation that this Job was created for. */
@@ -136,7 +136,6 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
     startTime: new Date(job.createdAt).toISOString(),
     time: new Date(observed.now).toISOString(),
   };
-  const archive = report.done ? readArchiveProof(report.archive) : undefined;
   const proof: Proof = report.done
     ? {
         ...base,
@@ -145,7 +144,7 @@ const recordResult = (observed: ProofObserved, job: ObservedProofJob, report: Pr
         message: `restored with etcd ${report.etcdVersion} and matches its manifest: ${report.compared.join(', ')}${report.remark === undefined ? '' : `; ${report.remark}`}`,
         etcdVersion: report.etcdVersion,
         revision: report.revision,
-        ...omitUndefined({ keys: report.keys, hash: report.hash, space: report.space, archive }),
+        ...omitUndefined({ keys: report.keys, hash: report.hash, space: report.space, archive: report.archive }),
         compared: [...report.compared],
       }
     : { ...base, ...verdictFor(report.reason), message: report.message.slice(0, 1_000) };

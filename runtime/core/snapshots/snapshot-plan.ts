@@ -8,6 +8,8 @@ import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generate
 import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { plainText } from '../../../api/util/plain-text.ts';
+import type { Failure } from '../agent-report.ts';
 import { buildConditions, type ConditionValue } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { type Original, recreatedFailure } from '../cluster/recreated.ts';
@@ -31,7 +33,7 @@ export type AgentReport =
       readonly retention?: NonNullable<EtcdSnapshotStatus['retention']>;
       readonly otherHistory?: NonNullable<EtcdSnapshotStatus['otherHistory']>;
     }
-  | { readonly done: false; readonly reason: string; readonly message: string };
+  | Failure;
 
 export type ObservedJob = ObservedAgentJob & {
   /** The report of the newest terminated Pod. Unknown if that Pod no longer exists. */
@@ -198,7 +200,7 @@ const complete = (
     step: { do: 'Nothing' },
     status: withCondition(
       { ...observed, status: rest },
-      { status: 'True', reason: 'SnapshotStored', message },
+      { status: 'True', reason: 'SnapshotStored', message: plainText(message, 2_000) },
       {
         phase: 'Complete',
         artifact: {

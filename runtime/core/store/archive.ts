@@ -106,7 +106,7 @@ export type ArchiveProofReport = {
   readonly revision?: string;
   readonly message: string;
   /** File names of the objects that restores must not rely on. */
-  readonly damaged?: readonly string[];
+  readonly damaged?: string[];
 };
 
 export const HISTORY_REQUEST_ENV = 'ETCD_OPERATOR_HISTORY';

@@ -130,6 +130,13 @@ const FIELDS: { readonly [field in keyof Required<SnapshotManifest>]: Check } = 
 
 export class ManifestUnreadable extends Error {
   override readonly name = 'ManifestUnreadable';
+  /** The field that is missing or invalid, if the rest could be read. */
+  readonly field: string | undefined;
+
+  constructor(message: string, field?: string) {
+    super(message);
+    this.field = field;
+  }
 }
 
 /** Throws {@link ManifestUnreadable} if a field is missing or invalid, because such a snapshot cannot be trusted. */
@@ -145,10 +152,12 @@ export const parseManifest = (source: string): SnapshotManifest => {
   if (typeof manifest.format === 'number' && manifest.format > 1) {
     throw new ManifestUnreadable(
       `the manifest has format ${manifest.format}, but this version reads only format 1: a newer operator wrote it`,
+      'format',
     );
   }
   const invalid = Object.entries(FIELDS).find(([field, check]) => !check(manifest[field]));
-  if (invalid !== undefined) throw new ManifestUnreadable(`the manifest has a missing or invalid ${invalid[0]}`);
+  if (invalid !== undefined)
+    throw new ManifestUnreadable(`the manifest has a missing or invalid ${invalid[0]}`, invalid[0]);
   return manifest as unknown as SnapshotManifest;
 };
 

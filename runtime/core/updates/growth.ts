@@ -22,7 +22,6 @@ import type { Step } from '../cluster/steps.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { defragmentForSpace, measureVoters } from '../repair/space.ts';
-import { seedFailure } from '../restore/seed-failures.ts';
 
 const GIB = 2 ** 30;
 /** The rest of the limit has to last through an expansion and a rollout. */
@@ -103,7 +102,7 @@ export const growForRestore: Rule<Unbootstrapped> = {
     if (!isRendered(s, member)) return wait('Restoring', 'waiting for Crossplane to enlarge the storage', RETRY_MS);
     // A volume of an earlier size is about to be replaced.
     if (volume?.deleting !== false || volume.requested !== sizeOf(member)) return undefined;
-    if (allPods(s).some(({ seed }) => seed?.problem !== undefined && seedFailure(seed.problem) === 'VolumeFull'))
+    if (allPods(s).some(({ seed }) => seed?.problem?.reason === 'VolumeFull'))
       return growSize(s, member, 2 * bytesOf(sizeOf(member)), `the backup does not fit on ${sizeOf(member)}`);
     const { sizeBytes } = operation.recovery ?? {};
     if (sizeBytes === undefined || member.spec.derivedQuota === true || fitsQuota(sizeBytes, quotaOf(member)))

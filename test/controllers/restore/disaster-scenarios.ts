@@ -174,6 +174,9 @@ export const disasterScenarios: readonly Scenario[] = [
       harness.kubelet.holdSeedPods(undefined);
       await harness.until((now) => conditionOf(now, 'Degraded') === 'True StoreUnreachable', 'the search has failed');
       await harness.advance(60_000);
+      harness.kubelet.setSearchResult({ ...found(), bump: 'invalid' });
+      await harness.until((now) => conditionOf(now, 'Degraded') === 'True SeedingFailed', 'its report is invalid');
+      await harness.advance(60_000);
       harness.kubelet.setSearchResult(found());
       await harness.settled();
       assert.deepEqual(
