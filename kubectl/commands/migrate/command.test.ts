@@ -270,8 +270,25 @@ describe('kubectl etcd migrate', () => {
   it('reads flags from a script, and warns about what it drops', async () => {
     const args = ['exec etcd --quota-backend-bytes "8000000000" \\\n --enable-pprof \\\n --log-level=warn'];
     const world = await worldWith(plainWith({ command: ['sh', '-c'], args }), withSidecar);
-    assert.match(String((await world.apply({}, 'mydb')).warnings), /containers \(app\) stop.*without --enable-pprof/);
+    assert.match(
+      String((await world.apply({}, 'mydb')).warnings),
+      /containers \(app\) stop.*--enable-pprof has no equivalent/,
+    );
     assert.deepEqual(specOf(world).options, { quotaBackendBytes: 8e9, logLevel: 'warn' });
+  });
+
+  it('drops options that have no effect with TLS, which the API server would reject', async () => {
+    const args = ['--grpc-keepalive-interval=30s', '--log-level=warn'];
+    const supply: Setup = (world) =>
+      world.set('secret', 'mine', { data: tlsData('*.mydb.team-a.svc', '*.mydb-new.team-a.svc', '*.team-a.svc') });
+    const world = await worldWith(plainWith({ args }), supply);
+    const { warnings } = await world.apply({ serverSecret: 'mine', clientSecret: 'mine' }, 'mydb');
+    assert.deepEqual(specOf(world).options, { logLevel: 'warn' });
+    assert.match(String(warnings), /--grpc-keepalive-interval has no effect and was dropped/);
+    assert.deepEqual(specOf(await migrated([plainWith({ args })])).options, {
+      grpcKeepaliveInterval: '30s',
+      logLevel: 'warn',
+    });
   });
 
   it('joins where adoption is impossible, and later on request', async () => {

@@ -175,11 +175,9 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
   const security = planSecurity(p, etcd, aenix);
   const oldSchedules = all(objects, 'aenixSchedule').filter(({ spec }) => aenix && spec.clusterRef?.name === name);
   const { inline, schedules } = convertSchedules(p, oldSchedules);
-  const base = aenix === undefined ? statefulSetSpec(p, etcd, pods) : aenixSpec(p, aenix);
-  const spec = [{ replicas, version, storage: storageOf(volumes) }, security.spec, inline, overrides].reduce(
-    applyMergePatch,
-    base,
-  );
+  const patches = [{ replicas, version, storage: storageOf(volumes) }, security.spec, inline, overrides];
+  const patched = (base: Json): Json => patches.reduce(applyMergePatch, base);
+  const spec = patched(aenix === undefined ? statefulSetSpec(p, etcd, pods, patched({})) : aenixSpec(p, aenix));
   const isChanged = spec.replicas !== replicas || (running !== undefined && spec.version !== running);
   const mode = chooseMode(
     p,

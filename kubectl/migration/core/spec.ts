@@ -1,9 +1,11 @@
 /** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
-import { FIXED_FLAGS, isValidOptionValue, parseFlag } from '../../../api/etcd-options.ts';
+
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare } from '../../../api/util/quantity.ts';
 import { convertClusterSpec, warnUnconverted } from '../../conversion/aenix.ts';
+import { buildOptions } from '../../conversion/flags.ts';
 import { trackFields, withoutNulls } from '../../util/fields.ts';
 import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
@@ -14,16 +16,18 @@ import { find, type Json, type Live } from './objects.ts';
 const HANDLED =
   /^(name|data-dir|(listen|advertise|initial)-.*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls)|auth-token|root-password.*|on-k8s|start-from-snapshot|disaster-recovery|cluster-domain|config-file)$/;
 
-const optionsOf = ({ warn }: Planning, { flags }: EtcdProcess): Json =>
-  Object.fromEntries(
-    Object.entries(flags).flatMap(([flag, text]) => {
-      const parsed = parseFlag(flag, text);
-      if (parsed !== undefined && isValidOptionValue(parsed.option, parsed.value)) return [[parsed.name, parsed.value]];
-      if (!HANDLED.test(flag) && FIXED_FLAGS[flag] !== text)
-        warn(`New members run without --${flag}, because spec.options does not support that flag or its value.`);
-      return [];
-    }),
+const DEFAULT_SIZE = '8Gi';
+
+/** The rest of the new spec decides whether an option takes effect. */
+const optionsOf = ({ warn }: Planning, etcd: EtcdProcess, rest: Partial<EtcdClusterSpec>): Json => {
+  const { version = '', storage, tls } = rest;
+  const flags = Object.entries(etcd.flags).flatMap(([name, text]) =>
+    HANDLED.test(name) ? [] : [{ name, text, path: `--${name}` }],
   );
+  const hasClientTls = tls?.client !== undefined || tls?.managed === true;
+  const context = { version, size: String(storage?.size ?? DEFAULT_SIZE), hasClientTls };
+  return buildOptions(flags, context, (path, why) => warn(`${path} ${why}.`)) ?? {};
+};
 
 /** The volumes that hold the members' data. Empty if it is not on PersistentVolumeClaims. */
 export const dataVolumes = (
@@ -50,7 +54,7 @@ export const storageOf = (volumes: readonly Live<'volume'>[]): Json =>
     storageClassName: volumes[0]?.spec?.storageClassName || undefined,
   });
 
-export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly Live<'pod'>[]): Json => {
+export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly Live<'pod'>[], specRest: Json): Json => {
   const { affinity, topologySpreadConstraints, nodeSelector, tolerations, priorityClassName, imagePullSecrets } =
     etcd.pod;
   const { image = '', resources } = etcd.container;
@@ -70,8 +74,8 @@ export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly L
   );
   return {
     ...(rest === '' && repository !== DEFAULT_IMAGE_REPOSITORY && { image: { repository } }),
-    storage: { size: '8Gi' },
-    options: optionsOf(p, etcd),
+    storage: { size: DEFAULT_SIZE },
+    options: optionsOf(p, etcd, specRest),
     ...scheduling,
     ...omitUndefined({ resources, nodeSelector, tolerations, priorityClassName, imagePullSecrets }),
   };
