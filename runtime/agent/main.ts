@@ -6,7 +6,6 @@
 
 import { access, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
 import { createMemberClient } from '../adapters/etcd/member-client.ts';
 import { formerPasswords } from '../core/certificates/in-use-secret.ts';
@@ -14,7 +13,7 @@ import { AGENT_PORT } from '../core/snapshots/snapshot-job.ts';
 import { CREDENTIALS_MOUNT } from '../core/store/bucket.ts';
 import { STORE_MOUNT } from '../core/store/pvc.ts';
 import { KEYS_MOUNT } from '../core/store/stores.ts';
-import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
+import type { EtcdMemberClient } from '../ports/etcd.ts';
 import { historyCommand } from './archive/history.ts';
 import { archiveCommand } from './archiver/command.ts';
 import { decryptFile } from './encryption/decrypt-file.ts';
@@ -29,33 +28,17 @@ import { fetchCommand } from './restore/fetch-command.ts';
 import { placeData, wasPlaced } from './restore/place-data.ts';
 import { compareRestored, fetchToProve, runAndReport } from './restore/prove-snapshot.ts';
 import { withRootToken, writeTokenKey } from './restore/root-token.ts';
+import { waitForLeader } from './restore/wait-for-leader.ts';
 import { sendCommand } from './snapshot/send-snapshot.ts';
 import { snapshotCommand } from './snapshot/snapshot-command.ts';
 
 const RESULT = 'saved.json';
-const POLL_INTERVAL_MS = 500;
-/** A large WAL takes minutes to replay. */
-const STARTUP_TIMEOUT_MS = 600_000;
 
 const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     () => false,
   );
-
-const waitForLeader = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
-  const end = performance.now() + STARTUP_TIMEOUT_MS;
-  for (;;) {
-    try {
-      const status = await client.status();
-      if (status.leaderId === status.memberId) return status;
-    } catch (error) {
-      if (performance.now() > end) throw error;
-    }
-    if (performance.now() > end) throw new Error('etcd is running on the copy but has no leader');
-    await pause(POLL_INTERVAL_MS);
-  }
-};
 
 const program = new Command('agent').description(
   'Seeds the volumes of new members, takes, verifies and decrypts snapshots, archives writes and restores keys. Runs in Pods that the operator creates.',

@@ -4,7 +4,6 @@
  */
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { PERMANENT_FAILURE_EXIT_CODE } from '../../core/snapshots/agent-job.ts';
 import { PROOF_REQUEST_ENV, type ProofRequest } from '../../core/snapshots/proof-job.ts';
@@ -12,7 +11,7 @@ import type { ProofReport } from '../../core/snapshots/proof-plan.ts';
 import type { ArchiveProofReport } from '../../core/store/archive.ts';
 import { ManifestUnreadable, manifestKey, parseManifest, type SnapshotManifest } from '../../core/store/manifest.ts';
 import { storeOf } from '../../core/store/stores.ts';
-import type { EtcdMemberClient, EtcdMemberStatus } from '../../ports/etcd.ts';
+import type { EtcdMemberClient } from '../../ports/etcd.ts';
 import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
 import { ArchiveStore } from '../archive/archive-store.ts';
 import { proveArchive } from '../archive/prove-archive.ts';
@@ -26,6 +25,7 @@ import { fetchSnapshot } from './fetch-snapshot.ts';
 import { measureSpace } from './measure-space.ts';
 import { withRootToken, writeTokenKey } from './root-token.ts';
 import { Unrestorable } from './unrestorable.ts';
+import { waitForLeader } from './wait-for-leader.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 const MANIFEST = 'manifest.json';
@@ -135,24 +135,6 @@ export const fetchToProve = async (work: string): Promise<undefined> => {
     await fetchProof(order, store, work);
   } finally {
     store.close();
-  }
-};
-
-const POLL_INTERVAL_MS = 300;
-/** etcd takes minutes to index a large database. If it exits in the meantime, the controller detects that. */
-const STARTUP_TIMEOUT_MS = 900_000;
-
-const waitForLeader = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
-  const end = performance.now() + STARTUP_TIMEOUT_MS;
-  for (;;) {
-    try {
-      const status = await client.status();
-      if (status.leaderId !== undefined) return status;
-    } catch (error) {
-      if (performance.now() > end) throw error;
-    }
-    if (performance.now() > end) throw new Error('etcd is running on the restored data but has no leader');
-    await pause(POLL_INTERVAL_MS);
   }
 };
 

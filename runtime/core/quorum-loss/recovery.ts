@@ -8,25 +8,26 @@
  */
 
 import type { EtcdQuorumOperation } from '../../../api/generated/etcdquorum.gen.ts';
-import { incarnationName } from '../../../api/names.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods } from '../pods/member-predicates.ts';
-import { describePodLocations, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
+import { describePodLocations, FENCING_ADVICE, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
 import { isTerminatingOnUnavailableNode } from '../repair/lost-nodes.ts';
 import { isReferencedByRestore } from '../restore/restores.ts';
 import {
   awaitSeed,
   awaitStart,
+  createdResources,
   type NodeLossHandler,
   restartAfterNodeLoss,
   type SeedMessages,
 } from '../restore/seeded.ts';
-import { isAboveSeenRevisions, isSeedPod, revisionBump, seedPodName } from '../restore/seeding.ts';
+import { isAboveSeenRevisions, isSeedPod, revisionBump } from '../restore/seeding.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { readSource, sourceNoun } from '../store/sources.ts';
 import { readLocation } from '../store/stores.ts';
@@ -97,15 +98,7 @@ const isStillConfirmed = ({ quorum, observed }: Bootstrapped, { slot, clusterID,
   if (stored.name !== undefined) return isSameConfirmation({ snapshot: stored.name, clusterID }, confirmation);
   // Corrected backup settings restart a recovery from the cluster's own archive, but a missing schedule does not.
   const location = readSource(confirmation.source ?? {}, clusterID, observed.archive ?? { location: stored.location });
-  return confirmation.clusterID === clusterID && isSameLocation(stored.location, location);
-};
-
-/** Compares key by key, since the API server may return the keys in another order. */
-const isSameLocation = (a: unknown, b: unknown): boolean => {
-  if (typeof a !== 'object' || a === null || typeof b !== 'object' || b === null) return a === b;
-  const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
-  const keys = new Set([...Object.keys(left), ...Object.keys(right)]);
-  return [...keys].every((key) => isSameLocation(left[key], right[key]));
+  return confirmation.clusterID === clusterID && equalJson(stored.location, location);
 };
 
 /**
@@ -127,19 +120,9 @@ const fenceLostCluster = (s: ClusterState, recovery: Recovery, pods: readonly Ob
     ? wait('Recovering', `waiting for these Pods to terminate: ${describePodLocations(pods)}`, RETRY_MS)
     : wait(
         'RecoveryBlocked',
-        `these Pods may still be running and accepting writes: ${describePodLocations(pods)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+        `these Pods may still be running and accepting writes: ${describePodLocations(pods)}. ${FENCING_ADVICE}`,
         RETRY_MS,
       );
-};
-
-/** The Pods and volumes created by the recovery. */
-const createdResources = ({ slot, incarnation }: Recovery) => {
-  const { name } = slot.member;
-  const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
-  return {
-    pods: slot.member.pods.filter((pod) => own.includes(pod.name)),
-    volumes: slot.member.volumes.filter((volume) => own.includes(volume.name)),
-  };
 };
 
 const abandon = (recovery: Recovery, why: string): Step => {
@@ -166,7 +149,7 @@ const restartOnceFenced =
       ? abandon(recovery, why)
       : wait(
           'RecoveryBlocked',
-          `${why}, and the recovery from ${recovery.source} needs its Pod or volume there. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute" so that the recovery restarts on another node if possible`,
+          `${why}, and the recovery from ${recovery.source} needs its Pod or volume there. ${FENCING_ADVICE} so that the recovery restarts on another node if possible`,
           RETRY_MS,
         );
 

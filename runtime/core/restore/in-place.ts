@@ -8,7 +8,6 @@
  */
 
 import { fitsQuota } from '../../../api/default-quota.ts';
-import { incarnationName } from '../../../api/names.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -18,7 +17,7 @@ import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type ClusterState, isLeader, type Listed, type Recorded, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, checkMemberSpecs, isRefused, isTerminal } from '../pods/member-predicates.ts';
-import { describePodLocations, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
+import { describePodLocations, FENCING_ADVICE, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
 import {
   isNodeUnavailable,
   isTerminatingOnUnavailableNode,
@@ -27,7 +26,14 @@ import {
 } from '../repair/lost-nodes.ts';
 import { archivedRevisions } from '../store/sources.ts';
 import { findClusterBlocker, isStillRequested, nextRestore, type Restoring } from './restores.ts';
-import { awaitSeed, awaitStart, nextToDelete, restartAfterNodeLoss, type SeedMessages } from './seeded.ts';
+import {
+  awaitSeed,
+  awaitStart,
+  createdResources,
+  nextToDelete,
+  restartAfterNodeLoss,
+  type SeedMessages,
+} from './seeded.ts';
 import { isAboveSeenRevisions, isSeedPod, REVISION_BUMP, revisionBump, seedPodName } from './seeding.ts';
 
 /**
@@ -60,15 +66,6 @@ const targetSlot = (s: ClusterState, { target }: Restoring): Slot | undefined =>
       pods: [...member.pods, ...prepared.pods],
       volumes: [...member.volumes, ...prepared.volumes],
     },
-  };
-};
-
-/** The Pods and volumes created by this restore. */
-const createdResources = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restoring) => {
-  const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
-  return {
-    pods: pods.filter((pod) => own.includes(pod.name)),
-    volumes: volumes.filter((volume) => own.includes(volume.name)),
   };
 };
 
@@ -107,7 +104,8 @@ const writablePods = (s: ClusterState): readonly ObservedPod[] =>
  */
 const abandon = (s: ClusterState, record: Restoring, { reason, why, unwanted = false }: Failure): Step | undefined => {
   const slot = targetSlot(s, record);
-  const left = slot === undefined ? { pods: [], volumes: [] } : createdResources(slot, record);
+  const left =
+    slot === undefined ? { pods: [], volumes: [] } : createdResources({ slot, incarnation: record.incarnation });
   const { pods, volumes, done } = nextToDelete(left.pods, left.volumes);
   return record.failed !== undefined && !done && pods.length + volumes.length === 0
     ? undefined
@@ -168,7 +166,7 @@ const stopMembers = (s: ClusterState, record: Restoring, since: number): Step =>
       ? wait('Restoring', `waiting for these Pods to terminate: ${describePodLocations(terminating)}`, RETRY_MS)
       : wait(
           'RestoreBlocked',
-          `these Pods may still be running and accepting writes: ${describePodLocations(terminating)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"; or delete EtcdRestore ${record.restore} to continue with the cluster's current data`,
+          `these Pods may still be running and accepting writes: ${describePodLocations(terminating)}. ${FENCING_ADVICE}; or delete EtcdRestore ${record.restore} to continue with the cluster's current data`,
           RETRY_MS,
         );
   }
@@ -180,7 +178,7 @@ const stopMembers = (s: ClusterState, record: Restoring, since: number): Step =>
 const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
   const slot = targetSlot(s, record);
   if (slot === undefined) return wait('Restoring', `waiting for EtcdMember ${record.target}`, RETRY_MS);
-  const own = createdResources(slot, record);
+  const own = createdResources({ slot, incarnation: record.incarnation });
   const old = writablePods(s).filter((pod) => !own.pods.includes(pod));
   const running = old.filter(({ deleting }) => !deleting);
   const why = `EtcdRestore ${record.restore} is replacing this cluster's data`;

@@ -13,6 +13,7 @@ import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { type Original, recreatedOutcome } from '../cluster/recreated.ts';
+import { FENCING_ADVICE } from '../pods/terminating-pods.ts';
 import { describePoint } from '../store/sources.ts';
 import { findClusterBlocker, findRestoreBlocker, isObsolete, type Restoring } from './restores.ts';
 import { describeSeedProblem, seedResult } from './seed-failures.ts';
@@ -127,7 +128,7 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
       ? undefined
       : {
           reason: 'NodeLost' as const,
-          why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${unavailable?.members.join(', ')}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+          why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${unavailable?.members.join(', ')}. ${FENCING_ADVICE}`,
         };
   const { reason, why } = (quorum === undefined ? undefined : findClusterBlocker(quorum)) ??
     unconfirmed ?? {

@@ -34,6 +34,15 @@ export type SeedMessages = {
   readonly failing?: string;
 };
 
+/** The Pods and volumes that were created for the seeded member. */
+export const createdResources = ({ slot: { member }, incarnation }: Seeded) => {
+  const own = [incarnationName(member.name, incarnation), seedPodName(member.name, incarnation)];
+  return {
+    pods: member.pods.filter(({ name }) => own.includes(name)),
+    volumes: member.volumes.filter(({ name }) => own.includes(name)),
+  };
+};
+
 const findSeedPod = ({ slot: { member }, incarnation }: Seeded) =>
   member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
 
