@@ -86,6 +86,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'certificates',
     'observe',
     'disruption-budget.ts',
+    'disarm.ts',
     'member-calls.ts',
     'writes.ts',
     'origin.ts',

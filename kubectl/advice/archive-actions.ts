@@ -77,7 +77,7 @@ export const decideAboutBackups: ActionBuilder = (subject, kubectl) =>
   )(subject, kubectl);
 
 export const closeOriginal: ActionBuilder = listStore(
-  'pause the cluster that still writes to the archive with replicas: 0, or delete it; this one then continues automatically. If it no longer exists and the source has closed: true, use latest: true instead, which may lack its last writes. To see whether a history in the backup destination is closed, list them',
+  'pause the cluster that still writes to the archive with replicas: 0, or delete it; this one then continues automatically. If it no longer exists or runs etcd 3.5, and the source has closed: true, use latest: true instead, which may lack its last writes. To see whether a history in the backup destination is closed, list them',
 );
 
 export const resetRootPassword: ActionBuilder = editField(

@@ -6,6 +6,7 @@ import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { WRITE_BLOCK } from '../../ports/etcd.ts';
 import { isKubeError, isWebhookDown, REJECTION_REASONS, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
+import { disarmAlarms } from '../disarm.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { inheritableSource } from '../snapshots/inheritance.ts';
 import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
@@ -62,11 +63,8 @@ export const blockWrites = async (stepCtx: StepContext): Promise<Outcome> => {
 };
 
 export const unblockWrites = async (stepCtx: StepContext): Promise<Outcome> => {
-  const { observed, signal } = stepCtx;
-  const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) =>
-    client.disarm(WRITE_BLOCK, { signal }),
-  );
-  if (outcome.was === 'done' && observed.quorum?.status.writesBlockedAt !== undefined)
+  const outcome = await disarmAlarms(stepCtx, [WRITE_BLOCK]);
+  if (outcome.was === 'done' && stepCtx.observed.quorum?.status.writesBlockedAt !== undefined)
     await patchQuorumStatus(stepCtx, { writesBlockedAt: undefined });
   return outcome;
 };

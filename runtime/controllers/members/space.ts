@@ -1,7 +1,8 @@
 /** Defragments a member's database and disarms etcd alarms. */
 
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { callFirstAccepting, clientForPod, verifiedClients } from '../member-calls.ts';
+import { disarmAlarms } from '../disarm.ts';
+import { callFirstAccepting, clientForPod } from '../member-calls.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { divertBeforeBlocking } from './divert.ts';
 import { countRepair } from './repair-budget.ts';
@@ -28,11 +29,5 @@ export const defragment = async (stepCtx: StepContext, step: StepOf<'Defragment'
 
 export const disarm = async (stepCtx: StepContext, step: StepOf<'Disarm'>): Promise<Outcome> => {
   await countRepair(stepCtx, step.repair);
-  for (const alarm of step.alarms) {
-    const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) =>
-      client.disarm(alarm, { signal: stepCtx.signal }),
-    );
-    if (outcome.was !== 'done') return outcome;
-  }
-  return DONE;
+  return disarmAlarms(stepCtx, step.alarms);
 };

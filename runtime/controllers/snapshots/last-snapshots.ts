@@ -4,6 +4,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { isolatesAlarms } from '../../core/cluster/alarms.ts';
 import { isArchiving } from '../../core/histories/closing.ts';
 import {
   type LastSnapshotObserved,
@@ -52,7 +53,11 @@ const observeOpenArchive = (
   const isOpen = status?.finalRevision === undefined && isArchiving(status, quorum?.status?.clusterID);
   if (status === undefined || !isOpen || quorum?.spec.suspend === true) return undefined;
   const requested = quorum?.metadata.annotations?.[ANNOTATIONS.closeArchive];
-  return { uri: status.uri, closeRequestedAt: requested === undefined ? undefined : Date.parse(requested) };
+  return {
+    uri: status.uri,
+    canBlockWrites: quorum?.status?.version?.split('-').every(isolatesAlarms) === true,
+    closeRequestedAt: requested === undefined ? undefined : Date.parse(requested),
+  };
 };
 
 const observeEtcdCluster = async (

@@ -2,6 +2,7 @@
 
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
+import { compareMinors } from '../../../api/upgrade-path.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
@@ -49,6 +50,22 @@ export const activeAlarms = (s: ClusterState): readonly EtcdAlarm[] => {
   );
   return latest === undefined ? [] : parseAlarms(latest);
 };
+
+/**
+ * Whether raising or clearing an alarm leaves etcd's other checks in place. etcd 3.5 replaces them all instead: a new
+ * alarm turns off the permission checks, and clearing one kind of alarm ends the enforcement of the other until the
+ * member restarts. Members that restart then reject writes which the others apply, and their data diverges.
+ */
+export const isolatesAlarms = (version: string): boolean => compareMinors(version, '3.6.0') >= 0;
+
+/** Whether that holds for every member. One that does not respond may still run its recorded version. */
+export const allIsolateAlarms = (s: ClusterState): boolean =>
+  [
+    ...s.occupied.map(({ pod, member }) =>
+      pod?.etcd.known === true ? pod.etcd.value.version : (member.status.version ?? member.spec.version),
+    ),
+    ...oldMemberStatuses(s).flatMap(({ answer }) => answer?.version ?? []),
+  ].every(isolatesAlarms);
 
 // Database size
 

@@ -2,8 +2,10 @@
  * Closes the archive of a cluster that is being paused or deleted, so that a successor can prove that it has every
  * acknowledged write. The controller blocks writes in etcd, the archiver sees that and records the final revision, and
  * only then do the members stop. The block is stored with the data, and is lifted once the archive is open again.
+ * etcd 3.5 has no block that is safe, so its archive stays open.
  */
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
+import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
 import { pause } from '../members/restart.ts';
@@ -12,6 +14,9 @@ import { allPods } from '../pods/member-predicates.ts';
 /** More than the longest flush interval. A store that is down must not keep a cluster from stopping or serving. */
 export const CLOSE_TIMEOUT_MS = 60_000;
 const REOPEN_TIMEOUT_MS = 30_000;
+
+/** Completes a sentence that starts with the archive's URI. */
+export const STAYS_OPEN = 'stays open and may lack the last writes, because etcd 3.5 cannot block writes safely';
 
 /** Whether an archiver was following this cluster when the status was written. */
 export const isArchiving = (status: ArchiveStatus | undefined, clusterID: string | undefined): boolean =>
@@ -39,21 +44,19 @@ export const closeArchive: Rule = {
     const { writesBlockedAt } = s.quorum.status;
     const blocked = blockedRevisions(s);
     if (finalRevision !== undefined && blocked.includes(finalRevision)) return undefined;
+    const canBlock = allIsolateAlarms(s);
     const canClose =
       writesBlockedAt === undefined
         ? isArchiving(archive.status, s.clusterID)
         : now - Date.parse(writesBlockedAt) < CLOSE_TIMEOUT_MS;
-    if (canClose) {
+    if (canBlock && canClose) {
       return writesBlockedAt === undefined || blocked.length === 0
         ? { do: 'BlockWrites', reason, uri }
         : wait(reason, `waiting for the archiver to close ${uri}`, STARTING_RECHECK_MS);
     }
+    const outcome = canBlock ? 'could not be closed and may lack the last writes' : STAYS_OPEN;
     return stop?.do === 'DeletePods'
-      ? {
-          ...stop,
-          reason: 'ArchiveOpen',
-          why: `replicas is 0, but ${uri} could not be closed and may lack the last writes`,
-        }
+      ? { ...stop, reason: 'ArchiveOpen', why: `replicas is 0, but ${uri} ${outcome}` }
       : undefined;
   },
 };

@@ -7,7 +7,15 @@
 
 import { formatBytes } from '../../../api/util/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
-import { activeAlarms, hasHeadroom, isFragmented, reportedSpace, type Space, spaceOf } from '../cluster/alarms.ts';
+import {
+  activeAlarms,
+  allIsolateAlarms,
+  hasHeadroom,
+  isFragmented,
+  reportedSpace,
+  type Space,
+  spaceOf,
+} from '../cluster/alarms.ts';
 import { handOver } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
@@ -130,6 +138,8 @@ export const clearSpaceAlarm: Rule<Listed> = {
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
     if (spaceAlarms(s).length === 0) return undefined;
+    // etcd 3.5 would accept writes again although the members' data may differ.
+    if (!allIsolateAlarms(s) && activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT')) return undefined;
     const all = measureVoters(s);
     return all === undefined ? undefined : reclaimSpace(s, all);
   },

@@ -128,7 +128,9 @@ describe('a deleted cluster', () => {
 });
 
 describe('a cluster with an open archive', () => {
-  const open = (closeRequestedAt?: number) => ({ openArchive: { uri: 's3://b/demo_archive', closeRequestedAt } });
+  const open = (closeRequestedAt?: number) => ({
+    openArchive: { uri: 's3://b/demo_archive', canBlockWrites: true, closeRequestedAt },
+  });
   const retained = { losesData: false };
 
   test('gets the finalizer although its volumes are retained', () => {
@@ -146,6 +148,12 @@ describe('a cluster with an open archive', () => {
   test('is deleted with a warning if it is not closed in time', () => {
     const late = { ...open(BEGUN), ...retained, now: BEGUN + 5 * MINUTE };
     assert.deepEqual([stepOf(late), eventOf(late)?.reason], ['Release', 'ArchiveOpen']);
+  });
+
+  test('is deleted at once, with a warning, if its etcd cannot block writes safely', () => {
+    const old = { openArchive: { ...open().openArchive, canBlockWrites: false }, ...retained };
+    assert.deepEqual([stepOf(old), eventOf(old)?.reason], ['Release', 'ArchiveOpen']);
+    assert.match(eventOf(old)?.message ?? '', /stays open .* etcd 3.5/);
   });
 
   test('does not hold up the deletion of its namespace', () => {

@@ -10,7 +10,7 @@ import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../
 import type { Reason } from '../../../api/reasons.ts';
 import { parseAgeMs } from '../../../api/util/age.ts';
 import type { Instant } from '../cluster/fact.ts';
-import { CLOSE_TIMEOUT_MS } from '../histories/closing.ts';
+import { CLOSE_TIMEOUT_MS, STAYS_OPEN } from '../histories/closing.ts';
 
 export type LastSnapshotObserved = {
   readonly now: Instant;
@@ -33,7 +33,9 @@ export type LastSnapshotObserved = {
   readonly members: 'formed' | 'paused' | 'unformed';
   readonly snapshot: { readonly createdAt: Instant; readonly status: EtcdSnapshotStatus } | undefined;
   /** Undefined unless an archiver is following the cluster and has not closed the archive. */
-  readonly openArchive?: { readonly uri: string; readonly closeRequestedAt: Instant | undefined } | undefined;
+  readonly openArchive?:
+    | { readonly uri: string; readonly canBlockWrites: boolean; readonly closeRequestedAt: Instant | undefined }
+    | undefined;
 };
 
 export type LastSnapshotStep =
@@ -149,9 +151,13 @@ export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDe
   const decision = planSnapshotAndFinalizer(observed);
   const canClose = deletion === 'background' && !declined && !namespaceTerminating && members === 'formed';
   if (decision.step.do !== 'Release' || !canClose || openArchive === undefined) return decision;
-  const { uri, closeRequestedAt } = openArchive;
+  const { uri, canBlockWrites, closeRequestedAt } = openArchive;
+  const leaveOpen = (why: string): LastSnapshotDecision => ({
+    event: { type: 'Warning', reason: 'ArchiveOpen', message: `deleting the members, although ${uri} ${why}` },
+    ...decision,
+  });
+  if (!canBlockWrites) return leaveOpen(STAYS_OPEN);
   if (closeRequestedAt === undefined) return { step: { do: 'CloseArchive' } };
   if (now - closeRequestedAt < CLOSE_TIMEOUT_MS) return { step: { do: 'Wait', recheckMs: CLOSE_RECHECK_MS } };
-  const message = `deleting the members, although ${uri} was not closed in time and may lack the last writes`;
-  return { event: { type: 'Warning', reason: 'ArchiveOpen', message }, ...decision };
+  return leaveOpen('was not closed in time and may lack the last writes');
 };

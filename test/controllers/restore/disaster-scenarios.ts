@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import type { SearchReport } from '../../../runtime/core/histories/search.ts';
+import { WRITE_BLOCK } from '../../../runtime/ports/etcd.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { ARCHIVED_UNTIL } from '../../fakes/fake-kubelet.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
@@ -56,8 +57,8 @@ const setArchive = (harness: Harness, change: Partial<ArchiveStatus> = {}): void
   harness.store.put(resources.etcdsnapshotschedules, { ...schedule, status: { archive } } as never);
 };
 
-const archiving = async (harness: Harness): Promise<void> => {
-  harness.apply({ replicas: 3, backup });
+const archiving = async (harness: Harness, spec = {}): Promise<void> => {
+  harness.apply({ replicas: 3, backup, ...spec });
   await harness.settled();
   await harness.put('key', 'archived');
   setArchive(harness);
@@ -284,6 +285,38 @@ export const disasterScenarios: readonly Scenario[] = [
       await harness.until(({ quorum }) => quorum?.status?.writesBlockedAt === undefined, 'writes are accepted', 10_000);
       await harness.put('key', 'resumed');
     },
+  },
+  {
+    name: 'pauses etcd 3.5 without blocking writes, and says that the archive stays open',
+    skipCrashes: true,
+    setup: (harness) => archiving(harness, { version: '3.5.35' }),
+    run: async (harness) => {
+      harness.edit({ replicas: 0 });
+      await harness.until(({ pods }) => pods.length === 0, 'the members have stopped', 10_000);
+      assert.equal(harness.steps.get('BlockWrites'), undefined);
+      assert.match(harness.events.find(({ reason }) => reason === 'ArchiveOpen')?.message ?? '', /stays open .* 3.5/);
+      harness.edit({ replicas: 3 });
+      await harness.settled();
+      await harness.put('key', 'resumed');
+    },
+  },
+  {
+    name: 'resumes a full etcd 3.5 that an earlier release has blocked, and leaves no alarm that it does not enforce',
+    setup: async (harness) => {
+      await archiving(harness, { version: '3.5.35' });
+      harness.edit({ replicas: 0 });
+      harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'NOSPACE');
+      await harness.etcd.clients
+        .at({ url: harness.kubelet.clientURL(harness.podOf(0).metadata.name) })
+        .arm(WRITE_BLOCK);
+      await harness.until(({ pods }) => pods.length === 0, 'the members have stopped', 10_000);
+    },
+    run: async (harness) => {
+      harness.edit({ replicas: 3 });
+      await harness.settled();
+      await harness.put('key', 'resumed');
+    },
+    verify: ({ steps }) => assert.equal(steps.get('Disarm'), undefined, 'NOSPACE did not outlast the block'),
   },
   {
     name: 'pauses and resumes a cluster whose archiver never responds',
