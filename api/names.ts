@@ -81,6 +81,8 @@ export const ROLE_NONE = 'none';
 export const SEED_ROLE = 'seed';
 /** Role of a Pod that exists only so that the scheduler picks a node for the next member's volume. */
 export const PLACEHOLDER_ROLE = 'placeholder';
+/** Role of a Pod that pulls and starts a new etcd image on a member's node before that member restarts. */
+export const IMAGE_CHECK_ROLE = 'image-check';
 
 /** Annotations with which the user requests something once for an EtcdMember. The controller removes them. */
 const MEMBER_REQUEST_ANNOTATIONS = {

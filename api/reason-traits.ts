@@ -102,6 +102,7 @@ const TRAITS = {
   RolloutQueued: [],
   RollingOut: [],
   RolloutHeld: [],
+  RolloutFailed: [],
   UpgradeRefused: [],
 
   // Takeover of an existing cluster

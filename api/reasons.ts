@@ -68,6 +68,8 @@ export const REASONS = {
     'The operator limits how many clusters restart members at a time, and this one waits for its turn. If that lasts, other clusters have failed during their rollouts.',
   RollingOut: 'The operator is rolling out a spec change, one member at a time. Wait for this to finish.',
   RolloutHeld: 'The operator cannot update this member without losing its data. Increase replicas to 3 first.',
+  RolloutFailed:
+    'A member cannot run with the changed settings, so the operator keeps or restores the previous ones. Correct or revert the change. If its cause lay elsewhere and is fixed, run kubectl etcd retry for a member.',
   UpgradeRefused:
     'etcd cannot safely move from the running version to the requested one. Set spec.version as described in the message.',
 

@@ -102,6 +102,10 @@ export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot' | 'Archive';
 export type EtcdQuorumCaChangePhase = 'TrustingBoth' | 'Announcing' | 'Delivering' | 'DroppingOld';
 export type EtcdQuorumCaChangeCertificate = 'server' | 'client' | 'peer' | 'consumer' | 'gateway';
 /**
+ * Its state before. A member that was Failing with the previous settings does not end the attempt by failing again.
+ */
+export type EtcdQuorumTrialMemberWas = 'Serving' | 'Joining' | 'Down' | 'Failing';
+/**
  * What requires the replacement.
  */
 export type EtcdQuorumSurgePurpose = 'Deletion' | 'Rollout' | 'Volume' | 'Rebalance';
@@ -2344,6 +2348,95 @@ export interface EtcdQuorumOperation {
   cause?: string;
 }
 /**
+ * The settings with which all members last served. While the spec differs, at most one member starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
+ */
+export interface EtcdQuorumServedSettings {
+  /**
+   * Hash by which Pods with these settings are recognized.
+   */
+  restartHash: string;
+  /**
+   * The same without etcd's CPU and memory.
+   */
+  fixedHash?: string;
+  /**
+   * etcd version.
+   */
+  version: string;
+  /**
+   * As spec.options of an EtcdMember.
+   */
+  options?: object;
+  /**
+   * As spec.derivedQuota of an EtcdMember.
+   */
+  derivedQuota?: boolean;
+  /**
+   * As spec.tls of an EtcdMember.
+   */
+  tls?: object;
+  /**
+   * As spec.jwt of an EtcdMember.
+   */
+  jwt?: object;
+  /**
+   * As spec.template.spec of an EtcdMember.
+   */
+  pod: object;
+}
+export interface EtcdQuorumTrialMember {
+  /**
+   * Name of the EtcdMember.
+   */
+  name: string;
+  /**
+   * Its state before. A member that was Failing with the previous settings does not end the attempt by failing again.
+   */
+  was: EtcdQuorumTrialMemberWas;
+}
+/**
+ * Why the attempt ended. All members use servedSettings until the spec changes or a retry is requested.
+ */
+export interface EtcdQuorumTrialFailure {
+  /**
+   * Name of the EtcdMember on which the settings failed.
+   */
+  member: string;
+  /**
+   * Reason of the failure, such as ImagePullFailed or OutOfMemory.
+   */
+  reason: string;
+  /**
+   * Description of the failure.
+   */
+  message: string;
+  /**
+   * When the attempt ended.
+   */
+  time: string;
+  /**
+   * Whether the image failed before any member was stopped. The rollout then starts by itself once the check passes.
+   */
+  inImageCheck?: boolean;
+}
+/**
+ * The attempt to start members with settings that differ from servedSettings.
+ */
+export interface EtcdQuorumTrial {
+  /**
+   * Hash of the new settings.
+   */
+  restartHash: string;
+  /**
+   * The members that get the new settings before any member has served with them.
+   */
+  members: EtcdQuorumTrialMember[];
+  /**
+   * Why the attempt ended. All members use servedSettings until the spec changes or a retry is requested.
+   */
+  failure?: EtcdQuorumTrialFailure;
+}
+/**
  * Present while serving members are replaced. Unless noRoom is set, the cluster gets one member more than replicas, the stand-in.
  */
 export interface EtcdQuorumSurge {
@@ -2725,6 +2818,14 @@ export interface EtcdQuorumStatus {
    * The operation in progress, recorded before the first call that changes etcd's membership.
    */
   operation?: EtcdQuorumOperation;
+  /**
+   * The settings with which all members last served. While the spec differs, at most one member starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
+   */
+  servedSettings?: EtcdQuorumServedSettings;
+  /**
+   * The attempt to start members with settings that differ from servedSettings.
+   */
+  trial?: EtcdQuorumTrial;
   /**
    * Present while serving members are replaced. Unless noRoom is set, the cluster gets one member more than replicas, the stand-in.
    */

@@ -16,7 +16,7 @@ spec:
       - apiGroups: [etcd-operator.cozystack.io]
         apiVersions: ['*']
         operations: [CREATE, UPDATE]
-        resources: [etcdclusters, etcdclusters/status, etcdcertificatesets, etcdcertificatesets/status, etcdmembers, etcdquorums]
+        resources: [etcdclusters, etcdclusters/status, etcdcertificatesets, etcdcertificatesets/status, etcdmembers, etcdquorums, etcdquorums/status]
   matchConditions:
     - name: by-a-user
       expression: >-
@@ -28,8 +28,16 @@ spec:
     - name: compositionBefore
       expression: 'oldObject == null ? {} : dyn(oldObject).?spec.?crossplane.orValue({})'
   validations:
-    - expression: request.subResource != 'status' || dyn(object).?status.orValue({}) == dyn(oldObject).?status.orValue({})
+    - expression: >-
+        request.subResource != 'status' || request.resource.resource == 'etcdquorums' ||
+        dyn(object).?status.orValue({}) == dyn(oldObject).?status.orValue({})
       message: only Crossplane writes this status; change spec instead
+    # The controller creates Pods from this field as well.
+    - expression: >-
+        request.subResource != 'status' || request.resource.resource != 'etcdquorums' ||
+        dyn(object).?status.?servedSettings.orValue({}) == dyn(oldObject).?status.?servedSettings.orValue({}) ||
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
+      message: status.servedSettings is a Pod template, so you need permission to create Pods in this namespace to change it
     - expression: >-
         request.resource.resource == 'etcdclusters' ||
         (oldObject != null && dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({}))

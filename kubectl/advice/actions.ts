@@ -210,6 +210,14 @@ export const retryMember =
   ({ member }, kubectl) =>
     member === undefined ? [] : [{ purpose, command: kubectl(`etcd retry ${member}`) }];
 
+export const correctChange: ActionBuilder = (subject, kubectl) => [
+  ...editField('the change', 'correct or revert')(subject, kubectl),
+  ...(subject.details?.members ?? []).filter(isObjectName).map((member) => ({
+    purpose: 'only if the change is right and its cause is fixed, try it again',
+    command: kubectl(`etcd retry ${member}`),
+  })),
+];
+
 export const moveMember: ActionBuilder = (subject, kubectl) => [
   {
     purpose: 'check that another node or zone can take a member, and add or uncordon a node if not',

@@ -13,6 +13,7 @@ import {
   checkCertManager,
   checkOperator,
   combine,
+  correctChange,
   describeDefrags,
   describePod,
   describeRestores,
@@ -229,6 +230,7 @@ const GROUPS = [
   },
 
   // The spec requests something that cannot be done.
+  { reasons: ['RolloutFailed'], suggest: correctChange, page: `${SCALING}#when-a-change-fails` },
   { reasons: ['RolloutHeld', 'ClusterPaused'], suggest: editField('replicas') },
   {
     reasons: ['ClusterSuspended'],

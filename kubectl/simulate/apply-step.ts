@@ -3,6 +3,8 @@ import { incarnationName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
+import type { Trial } from '../../runtime/core/cluster/settings.ts';
+import { classify } from '../../runtime/core/cluster/state.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
 import { emptiedStatus } from '../../runtime/core/members/end-operation.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
@@ -44,14 +46,15 @@ const restartMembers = (observed: Observed, isSelected: (member: ObservedMember)
   const afterElection = observed.members
     .filter(isSelected)
     .reduce((before, { status }) => electNewLeader(before, status.memberID ?? ''), observed);
-  return mapMembers(afterElection, (member) =>
-    isSelected(member) && member.status.incarnation !== undefined
-      ? {
-          ...member,
-          pods: [servingPod(afterElection, member, member.status.incarnation, currentLeaderID(afterElection))],
-        }
-      : member,
-  );
+  const { slots } = classify(observed);
+  return mapMembers(afterElection, (member) => {
+    const { incarnation } = member.status;
+    // The slot has the settings that last served if the member does not get the new ones yet.
+    const starting = slots.find((slot) => slot.member.name === member.name)?.member ?? member;
+    return isSelected(member) && incarnation !== undefined
+      ? { ...member, pods: [servingPod(afterElection, starting, incarnation, currentLeaderID(afterElection))] }
+      : member;
+  });
 };
 
 /**
@@ -116,7 +119,10 @@ export const applyMembershipChange = (
       ? removeMember(observed, target, kind === 'RemoveMember' ? 'removed' : 'emptied')
       : undefined;
 
-const withRecords = (observed: Observed, records: BeginOperation['records']): Observed =>
+const withRecords = (
+  observed: Observed,
+  records: BeginOperation['records'] | { readonly trial: Trial | undefined },
+): Observed =>
   observed.quorum === undefined
     ? observed
     : { ...observed, quorum: { ...observed.quorum, status: omitUndefined({ ...observed.quorum.status, ...records }) } };
@@ -144,6 +150,8 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
       return applyMembershipChange(withRecords(observed, step.records), step);
     case 'RecordSurge':
       return withRecords(observed, step.records);
+    case 'RecordTrial':
+      return withRecords(observed, { trial: step.trial });
     case 'Configure':
       return mapPods(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
     case 'SetBudget':

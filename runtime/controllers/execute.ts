@@ -61,6 +61,7 @@ import { seed } from './restore/seed.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { snapshotOldMembers } from './takeover/first-snapshot.ts';
 import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
+import { checkImage, recordTrial } from './updates/trial.ts';
 import {
   downgrade,
   growVolumes,
@@ -110,6 +111,8 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   EndOperation: endOperation,
 
   WriteMetadata: writeMetadata,
+  CheckImage: checkImage,
+  RecordTrial: recordTrial,
   ResizePod: resizePod,
   RecordGrowth: recordGrowth,
   UpdatePeer: updatePeer,

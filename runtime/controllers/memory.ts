@@ -41,6 +41,8 @@ export type Memory = {
   readonly reserveLateNews: (now: number) => number;
   /** When provisioning the next volume early last failed for an EtcdMember. */
   readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
+  /** The EtcdMembers whose image check was rejected. It is tried again after any change to the EtcdMember. */
+  readonly imageCheckRefused: WeakSet<Stored<KubeObject>>;
 };
 
 export const createMemory = (): Memory => ({
@@ -54,6 +56,7 @@ export const createMemory = (): Memory => ({
   deleted: new Set(),
   reserveLateNews: createPace(),
   earlyVolumeFailedAt: new WeakMap(),
+  imageCheckRefused: new WeakSet(),
 });
 
 export const forgetCluster = (memory: Memory, key: string): void => {

@@ -27,6 +27,7 @@ import { observedBudget, observedMembers, observedQuorum, observedRestores } fro
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
 import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
 import { observeHistory } from './observe/history.ts';
+import { observedImageChecks } from './observe/image-checks.ts';
 import { observeLatencies } from './observe/latencies.ts';
 import { isLocalVolume } from './observe/nodes.ts';
 import { observePlaces } from './observe/places.ts';
@@ -154,6 +155,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
     early,
+    imageChecks: observedImageChecks(ctx, cluster),
     ...observedDefrags(ctx, cluster),
     ...(hasUsers ? { hasUsers } : {}),
   };

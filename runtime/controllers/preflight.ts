@@ -5,6 +5,7 @@
 
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import { RETRY_MS, wait } from '../core/cluster/rule.ts';
+import { hasSettingsOf } from '../core/cluster/settings.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
@@ -117,6 +118,14 @@ const checkSuccessors = async (
   }
 };
 
+/** A rejected change that no member has got yet must not hold up a restart for other reasons, such as a new CA. */
+const restartWithoutChange = ({ clusterState }: Decision, failedRules: readonly string[]): Decision | undefined => {
+  const { change, occupied, observed } = clusterState;
+  if (change?.canReturn !== true || occupied.some((slot) => hasSettingsOf(slot, change.wanted))) return undefined;
+  const without = plan({ ...observed, isChangeRefused: true }, failedRules);
+  return without.rule === 'rollOut' && isAction(without.step) ? without : undefined;
+};
+
 /**
  * Returns the decision unchanged, or a different one if the members that it stops could not be started again, or if
  * too many clusters are rolling out. A rollout or replacement can be held for days while every member is serving, so
@@ -132,6 +141,8 @@ export const preflight = async (
   const result = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
   const isHeld = result.step.do === 'AskHuman' || (result.step.do === 'Wait' && result.step.reason === 'RolloutQueued');
   if (result === decision || !isHeld || decision.about !== undefined) return result;
+  const restart = result.step.do === 'AskHuman' ? restartWithoutChange(decision, failedRules) : undefined;
+  if (restart !== undefined && (await checkSuccessors(ctx, restart, signal)) === restart) return restart;
   const other = plan(decision.clusterState.observed, failedRules, decision.rule);
   return isAction(other.step) && listSuccessors(other.clusterState, other.step, ctx.installation) === undefined
     ? other

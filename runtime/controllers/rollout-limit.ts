@@ -42,7 +42,7 @@ export const createRolloutLimit = (
       if (!isAction(step) && isRolloutOver(clusterState)) await writePermit(decision, null, signal);
       return check();
     }
-    const startsRollout = rule === 'rollOut' || step.do === 'ResizePod';
+    const startsRollout = rule === 'rollOut' || step.do === 'ResizePod' || step.do === 'CheckImage';
     if (!startsRollout || !isAction(step) || mayNeedRollout(clusterState)) return check();
     if (quorums.list().filter(hasPermit).length + reserved >= limit) return { ...decision, step: QUEUED };
     reserved += 1;

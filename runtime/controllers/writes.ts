@@ -8,7 +8,7 @@ import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER } from '../../api/names.ts';
 import { formatRetainedMember, formatRetainedUntil } from '../../api/retained-volume.ts';
-import type { Observed } from '../core/cluster/observed.ts';
+import type { Observed, ObservedMember } from '../core/cluster/observed.ts';
 import { type ClusterState, classify } from '../core/cluster/state.ts';
 import type { ObjectName, Retention } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
@@ -41,6 +41,12 @@ export type StepContext = {
   readonly observed: Observed;
   readonly signal: AbortSignal;
 };
+
+/** The member with the settings for its next Pod, which may not be those of its EtcdMember. */
+export const memberToStart = (
+  { decision }: StepContext,
+  { name }: Pick<ObjectName, 'name'>,
+): ObservedMember | undefined => decision.clusterState.slots.find(({ member }) => member.name === name)?.member;
 
 /** Stores the object returned by a write in the cache, so that the next reconcile sees this one's changes. */
 export const updateCache = <T extends KubeObject>(cache: Cache<T>, object: Stored<T>): void => cache.observe(object);

@@ -12,6 +12,7 @@ import type { Invariant } from './invariants/invariant.ts';
 import { oneChangeAtATime, orphansOnly, quorumKept, redundancyKept } from './invariants/membership.ts';
 import { recoveredWithConsent } from './invariants/recovery.ts';
 import { replacedWithConsent } from './invariants/restore-in-place.ts';
+import { oneMemberTries } from './invariants/settings.ts';
 import { takenOverWithConsent } from './invariants/takeover.ts';
 import { retainedVolumesKept } from './invariants/undelete.ts';
 
@@ -34,6 +35,7 @@ const INVARIANTS: readonly Invariant[] = [
   retainedVolumesKept,
   takenOverWithConsent,
   redundancyKept,
+  oneMemberTries,
 ];
 
 /** Returns the first invariant that the step would violate, with the cause, or undefined if the step is allowed. */

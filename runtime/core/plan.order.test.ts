@@ -63,6 +63,14 @@ const locked = (of: Observed): Observed => {
   };
 };
 
+/** Makes the settings of the Pods that are `outdated` those that last served. */
+const withChange = (of: Observed): Observed =>
+  withQuorum(of, {
+    status: { servedSettings: { restartHash: 'older', version: '3.6.16', pod: { containers: [{ name: 'etcd' }] } } },
+  });
+
+const unpullable = (i: number): string => voter(i, 'waiting=ErrImagePull host=ready').replace(/ \| answers [^|]*/, ' ');
+
 const since = new Date(0).toISOString();
 
 const unreadable: ObservedCertificate = {
@@ -230,7 +238,14 @@ const ORDER: Readonly<Record<string, Order>> = {
         },
       ),
   },
-  'stopWrongData, abandonSurge': { free: 'each makes one call, and both finish within a second' },
+  'stopWrongData, giveUpSettings': { free: 'each makes one call, and both finish within a second' },
+  'giveUpSettings, offerSettings': {
+    both: () =>
+      withPod(withChange(observed(...BOOTSTRAPPED, voter(0), unpullable(1), unpullable(2))), 1, {
+        restartHash: 'older',
+      }),
+  },
+  'offerSettings, abandonSurge': { free: 'each makes one call, and both finish within a second' },
   'abandonSurge, commitEntry': { free: 'each makes one call, and both finish within a second' },
   'commitEntry, continueChange': {
     both: () =>
@@ -357,7 +372,8 @@ const ORDER: Readonly<Record<string, Order>> = {
   'updatePeerAddress, collectCaChanges': {
     free: 'a peer URL is updated in one call, and neither depends on the other',
   },
-  'collectCaChanges, resizeInPlace': { free: 'a resize restarts nobody' },
+  'collectCaChanges, checkImage': { free: 'an image check restarts nobody' },
+  'checkImage, resizeInPlace': { free: 'a member whose image changes is not resized' },
   'resizeInPlace, rollOut': { both: () => withOtherCPU() },
 
   'growFullVolume, configureAuth': {
@@ -473,6 +489,12 @@ describe('rule order', () => {
       certificates: [changedCA(healthy.now)],
     });
     assert.deepEqual([plan(input).rule, plan(input, [], 'collectCaChanges').rule], ['collectCaChanges', 'rollOut']);
+  });
+
+  it('checks a new image before any member restarts for it', () => {
+    const outdated = [0, 1, 2].map((i) => voter(i, 'running ready voter proven outdated'));
+    const input = { ...withChange(observed(...BOOTSTRAPPED, ...outdated)), imageChecks: [] };
+    assert.deepEqual([plan(input).rule, plan(input, [], 'checkImage').rule], ['checkImage', 'rollOut']);
   });
 
   it('is documented for exactly the pairs of adjacent rules', () => {

@@ -72,11 +72,13 @@ import { abandonSurge, removeStandIn } from './updates/end-surge.ts';
 import { annotateForAutoscalers } from './updates/eviction.ts';
 import { growFullVolume } from './updates/full-volume.ts';
 import { growForRestore, growStorage } from './updates/growth.ts';
+import { checkImage } from './updates/image-check.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
 import { moveMembers } from './updates/moves.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
 import { resizeInPlace } from './updates/resize.ts';
 import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
+import { giveUpSettings, offerSettings } from './updates/trial.ts';
 import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 
 /** A group of rules with a common precondition, which is checked once for all of them. */
@@ -165,6 +167,10 @@ export const PHASES: readonly Phase[] = [
     recoverQuorum,
     // continueChange would wait forever for a learner that runs on another cluster's data.
     stopWrongData,
+    // abandonSurge would report a stand-in that cannot start as a lack of room, and keep the settings.
+    giveUpSettings,
+    // continueChange and recreatePods would start a member with the previous settings.
+    offerSettings,
     // continueChange would wait forever for a stand-in that has no room or is no longer needed.
     abandonSurge,
     // continueChange may be waiting for a learner that only responds after this rule commits a Raft entry.
@@ -242,6 +248,8 @@ export const PHASES: readonly Phase[] = [
     updatePeerAddress,
     // Batches changes to the trusted CAs, so that each member restarts only once.
     collectCaChanges,
+    // No member may stop for an image that its node cannot run.
+    checkImage,
     // Spares the member that rollOut would restart next.
     resizeInPlace,
     // Restarts a member only if no rule above has anything to do.

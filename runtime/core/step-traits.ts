@@ -10,6 +10,7 @@ import {
   successorsOfReplacement,
   successorsOfRestart,
   successorsOfSurge,
+  successorsOfTrial,
 } from './successors.ts';
 
 type StepTraits<Do extends Step['do']> = {
@@ -93,6 +94,8 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   },
 
   WriteMetadata: DEFAULTS,
+  CheckImage: DEFAULTS,
+  RecordTrial: { ...DEFAULTS, reportsStatus: true, successors: successorsOfTrial },
   ResizePod: {
     ...DEFAULTS,
     event: events.resizePod,

@@ -87,6 +87,16 @@ export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined
   return { ...start, pods: start.pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, name } })) };
 };
 
+/** A joining member has no Pod yet, and its slot has the previous settings until the trial is recorded. */
+export const successorsOfTrial = (s: ClusterState, { starts }: StepOf<'RecordTrial'>): Successors | undefined => {
+  const slot = findSlot(s, starts);
+  const member = s.observed.members.find(({ name }) => name === starts);
+  if (slot?.incarnation === undefined || member === undefined) return undefined;
+  return slot.pod === undefined
+    ? buildSuccessors(s, { ...slot, member }, slot.incarnation, { pods: [], volumes: [] })
+    : successorsOfRestart(s, slot.pod);
+};
+
 /**
  * Repairs are not checked, because removing a broken member from etcd helps the quorum even without a successor.
  * Neither are members of a cluster that is scaling down, which get no successor.

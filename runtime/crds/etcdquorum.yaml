@@ -1152,6 +1152,58 @@ spec:
                         fencedSince: {type: string, format: date-time, description: When termination of the lost cluster's first Pod was requested.}
                     why: {type: string, description: Why the operation was started.}
                     cause: {type: string, description: Reason of the problem being repaired. Unset unless this is a repair.}
+                servedSettings:
+                  type: object
+                  description: >-
+                    The settings with which all members last served. While the spec differs, at most one member starts
+                    with the spec's settings, and any other new Pod gets these. Only the operator may write them.
+                  required: [restartHash, version, pod]
+                  properties:
+                    restartHash: {type: string, description: Hash by which Pods with these settings are recognized.}
+                    fixedHash: {type: string, description: The same without etcd's CPU and memory.}
+                    version: {type: string, description: etcd version.}
+                    options: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.options of an EtcdMember.}
+                    derivedQuota: {type: boolean, description: As spec.derivedQuota of an EtcdMember.}
+                    tls: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.tls of an EtcdMember.}
+                    jwt: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.jwt of an EtcdMember.}
+                    pod: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.template.spec of an EtcdMember.}
+                trial:
+                  type: object
+                  description: The attempt to start members with settings that differ from servedSettings.
+                  required: [restartHash, members]
+                  properties:
+                    restartHash: {type: string, description: Hash of the new settings.}
+                    members:
+                      type: array
+                      maxItems: 32
+                      description: The members that get the new settings before any member has served with them.
+                      items:
+                        type: object
+                        required: [name, was]
+                        properties:
+                          name: {type: string, description: Name of the EtcdMember.}
+                          was:
+                            type: string
+                            enum: [Serving, Joining, Down, Failing]
+                            description: >-
+                              Its state before. A member that was Failing with the previous settings does not end the
+                              attempt by failing again.
+                    failure:
+                      type: object
+                      description: >-
+                        Why the attempt ended. All members use servedSettings until the spec changes or a retry is
+                        requested.
+                      required: [member, reason, message, time]
+                      properties:
+                        member: {type: string, description: Name of the EtcdMember on which the settings failed.}
+                        reason: {type: string, description: 'Reason of the failure, such as ImagePullFailed or OutOfMemory.'}
+                        message: {type: string, description: Description of the failure.}
+                        time: {type: string, format: date-time, description: When the attempt ended.}
+                        inImageCheck:
+                          type: boolean
+                          description: >-
+                            Whether the image failed before any member was stopped. The rollout then starts by itself
+                            once the check passes.
                 surge:
                   type: object
                   description: >-

@@ -51,8 +51,9 @@ const STATES = {
   'has `spec.suspend` and no pending change': 'suspended',
   'serves, but needs your decision': 'rollout-held',
   'has a rejected spec': 'upgrade-refused',
+  'cannot run with a [bad commit](scaling-and-updates.md#when-a-change-fails)': 'rollout-failed',
   'has lost one of three nodes': 'node-lost',
-  'has lost quorum': 'quorum-lost',
+  'has lost quorum, and offers a recovery': 'quorum-lost',
   'has no healthy backup': 'backup-failed',
 };
 

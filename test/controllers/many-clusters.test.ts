@@ -77,6 +77,11 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
         annotations?: Record<string, string>;
         labels?: Record<string, string>;
       };
+      if (object.kind === 'EtcdQuorum') {
+        const { servedSettings } = object.status as { servedSettings: { pod: object } };
+        const spec = { ...servedSettings, template: { spec: servedSettings.pod } } as never;
+        Object.assign(servedSettings, { restartHash: restartHash(spec), fixedHash: fixedHash(spec) });
+      }
       if (object.kind === 'EtcdMember') {
         const { spec } = object as unknown as { spec: Parameters<typeof templateHash>[0] };
         hashes.set(object.metadata.name, {

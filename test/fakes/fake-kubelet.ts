@@ -20,6 +20,7 @@ import {
   CONTAINER,
   DATA_MOUNT,
   DATA_VOLUME,
+  IMAGE_CHECK_ROLE,
   LABELS,
   PEER_TLS_VOLUME,
   PLACEHOLDER_ROLE,
@@ -41,6 +42,9 @@ type ContainerExit = FakeExit & { readonly reason?: string };
 /** Either etcd exits immediately, or the kubelet cannot create its container. */
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
+/** `sidecar` keeps the Pod unready although etcd runs. */
+export type PodFailure = StartFailure & { readonly unschedulable?: true; readonly sidecar?: true };
+
 export type FakeKubelet = {
   /** Does all work that is due. Returns whether anything changed. */
   work(): Promise<boolean>;
@@ -49,7 +53,7 @@ export type FakeKubelet = {
   /** Milliseconds until work is next due. */
   nextIn(): number | undefined;
   /** Kills the container, which is then restarted. */
-  kill(pod: string): void;
+  kill(pod: string, exit?: ContainerExit): void;
   /** Stops the container and marks the Pod as failed, as an eviction does. */
   evict(pod: string): void;
   /**
@@ -75,6 +79,8 @@ export type FakeKubelet = {
   pullSlowly(pattern: RegExp | undefined): void;
   /** Makes every further start of etcd in Pods with a matching name fail in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
+  /** Makes the Pods for which `judge` returns a failure fail in that way, whatever their names. */
+  failPods(judge: ((pod: Stored<Pod>) => PodFailure | undefined) | undefined): void;
   /** Sets what a search of the backup destination reports, or the error with which it fails. */
   setSearchResult(result: SearchReport | string, ofSecondStore?: SearchReport | string): void;
   /** Keeps seed Pods with a matching name from completing. */
@@ -150,6 +156,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let sourceClusterID: string | undefined;
   const starts: { pod: string; state: string; ran: boolean }[] = [];
   const failures: (readonly [RegExp, StartFailure])[] = [];
+  let judgePod: ((pod: Stored<Pod>) => PodFailure | undefined) | undefined;
   let placed = 0;
   let unschedulable: RegExp | undefined;
   let unbound: RegExp | undefined;
@@ -175,7 +182,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const putNode = (name: string, ready: 'True' | 'Unknown', spec: Node['spec'] = {}): void => {
     const conditions = [{ type: 'Ready', status: ready, lastTransitionTime: stamp() }];
     const metadata = { ...node(name)?.metadata, name, labels: { 'kubernetes.io/hostname': name } };
-    store.put(resources.nodes, { metadata, spec, status: { conditions } } as unknown as Obj);
+    const allocatable = { cpu: '16', memory: '64Gi' };
+    store.put(resources.nodes, { metadata, spec, status: { conditions, allocatable } } as unknown as Obj);
   };
   /** The node that this local volume is pinned to. */
   const pinnedNode = (volume: Obj | undefined): string | undefined => {
@@ -239,7 +247,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const pin = pinnedNode(volume);
     const usable = nodes.filter((one) => !lost.has(one) && node(one)?.spec?.unschedulable !== true);
     const why =
-      unschedulable?.test(name) === true
+      unschedulable?.test(name) === true || judgePod?.(pod)?.unschedulable === true
         ? '0/3 nodes are available: 3 Insufficient memory.'
         : pvcName !== undefined && volume === undefined
           ? `persistentvolumeclaim "${pvcName}" not found`
@@ -292,7 +300,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const config = pod.metadata.annotations?.[ANNOTATIONS.config] ?? '';
     const image = pod.spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? '';
     record.restartAt = undefined;
-    record.failure = failures.find(([pattern]) => pattern.test(record.name))?.[1];
+    const judged = judgePod?.(pod);
+    record.failure =
+      (judged?.exit ?? judged?.waiting) ? judged : failures.find(([pattern]) => pattern.test(record.name))?.[1];
     if (record.failure?.waiting !== undefined) return;
     record.starts += 1;
     record.startedAt = stamp();
@@ -480,12 +490,28 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     });
   };
 
+  /** Runs `etcd --version` in a Pod that was created with a node. */
+  const runImageCheck = (pod: Stored<Pod>): void => {
+    const { exit, waiting } = judgePod?.(pod) ?? {};
+    const exitCode = exit?.reason === 'StartError' ? exit.exitCode : 0;
+    const state = waiting ? { waiting } : { terminated: { exitCode, message: exit?.terminationMessage ?? '' } };
+    const status = { name: CONTAINER, image: '', imageID: '', ready: false, restartCount: 0, state };
+    const phase = waiting ? 'Pending' : exitCode === 0 ? 'Succeeded' : 'Failed';
+    if (pod.status?.containerStatuses?.[0]?.state?.terminated === undefined)
+      setStatus(pod, { phase, containerStatuses: [status] });
+  };
+
   /** Syncs one Pod. Returns whether anything changed. */
   const syncPod = async (pod: Stored<Pod>): Promise<boolean> => {
     const before = changes;
     const { uid, deletionTimestamp, name, namespace } = pod.metadata;
     if (pod.spec?.nodeName === undefined) {
       if (deletionTimestamp === undefined) schedule(pod);
+      return changes !== before;
+    }
+    if (pod.metadata.labels?.[LABELS.role] === IMAGE_CHECK_ROLE) {
+      if (deletionTimestamp === undefined) runImageCheck(pod);
+      else store.delete({ resource: resources.pods, namespace, name }, { gracePeriodSeconds: 0 });
       return changes !== before;
     }
     const record = records.get(uid);
@@ -526,14 +552,26 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         ({ ok }) => ok,
         () => false,
       ));
+    const waiting = { reason: 'CrashLoopBackOff', message: 'back-off 40s restarting failed container=agent' };
+    const lastState = { terminated: { exitCode: 1 } };
+    const crashing = {
+      name: 'agent',
+      image: '',
+      imageID: '',
+      ready: false,
+      restartCount: 3,
+      state: { waiting },
+      lastState,
+    };
+    const others = judgePod?.(pod)?.sidecar === true ? [crashing] : [];
     const status: NonNullable<Pod['status']> = {
       phase: record.starts === 0 ? 'Pending' : 'Running',
       podIP: record.ip,
       conditions: conditions(pod, {
         PodScheduled: { status: 'True' },
-        Ready: { status: ready ? 'True' : 'False' },
+        Ready: { status: ready && others.length === 0 ? 'True' : 'False' },
       }),
-      containerStatuses: [containerStatus(pod, record, ready)],
+      containerStatuses: [containerStatus(pod, record, ready), ...others],
     };
     setStatus(pod, status);
     return changes !== before;
@@ -613,7 +651,11 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       for (const { at: evictionAt } of evictions.values()) due.push(Math.max(0, evictionAt - clock.elapsed()));
       return due.length === 0 ? undefined : Math.min(...due);
     },
-    kill: (pod) => stopProcess(byName(pod).own, 'kill'),
+    kill: (pod, exit) => {
+      const { own } = byName(pod);
+      if (exit !== undefined) own.failure = { exit };
+      stopProcess(own, 'kill');
+    },
     evict: (pod) => {
       const { own: record, object } = byName(pod);
       stopProcess(record, 'stop');
@@ -653,6 +695,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       unbound = pattern;
     },
     failStarts: (pattern, failure) => void failures.push([pattern, failure]),
+    failPods: (judge) => {
+      judgePod = judge;
+    },
     setSearchResult: (result, ofSecondStore = result) => {
       searchResults = [result, ofSecondStore];
     },

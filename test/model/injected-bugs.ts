@@ -3,6 +3,7 @@
  * them, so it has to find the damage in the simulated cluster.
  */
 import { peerURL } from '../../api/names.ts';
+import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import type { ClusterState } from '../../runtime/core/cluster/state.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';
 import { plan } from '../../runtime/core/plan.ts';
@@ -12,6 +13,8 @@ import type { Sweep } from './explorer.ts';
 
 export type InjectedBug = {
   readonly description: string;
+  /** Changes what the planner sees. */
+  readonly observe?: (observed: Observed) => Observed;
   /** Returns the step that replaces the planned one, or undefined to keep it. */
   readonly overrideStep: (s: ClusterState, decided: Step) => Step | undefined;
   /** The sweep that finds the damage soonest. */
@@ -145,6 +148,20 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
     sweep: { prelude: steadyStatePrelude(3), edits: [], faults: ['delete volume %'], budget: { faults: 1 } },
   },
+  'always-the-spec': {
+    description: 'every new Pod gets the settings in the spec, whether or not they have served',
+    observe: ({ quorum, ...observed }) => {
+      const { servedSettings: _, ...status } = quorum?.status ?? {};
+      return { ...observed, quorum: quorum && { ...quorum, status } };
+    },
+    overrideStep: () => undefined,
+    sweep: {
+      prelude: [...steadyStatePrelude(3), 'claim template=crashing'],
+      edits: [],
+      faults: ['delete pod %'],
+      budget: { faults: 1 },
+    },
+  },
   'never-ends': {
     description: 'an operation whose target is gone never ends',
     overrideStep: (_, decided) =>
@@ -181,9 +198,9 @@ function bringUpAttempt(s: ClusterState): Step | undefined {
 }
 
 /** The real planner with one broken rule and no invariant checks. */
-export const brokenPlanner = ({ overrideStep: instead }: InjectedBug): Planner => ({
+export const brokenPlanner = ({ overrideStep: instead, observe }: InjectedBug): Planner => ({
   decide: (observed) => {
-    const decision = plan(observed);
+    const decision = plan(observe?.(observed) ?? observed);
     const step = instead(decision.clusterState, decision.step);
     return step === undefined ? decision : { ...decision, rule: `broken ${decision.rule}`, step };
   },

@@ -92,6 +92,21 @@ export const sweeps: readonly Sweep[] = [
     { edits: ['claim version=3.6.16', 'claim template=2', 'claim version=3.5.35'], faults: ['restart %', 'cut %'] },
   ),
   sweep(
+    '3 with settings that cannot start',
+    steadyStatePrelude(3),
+    { edits: 2, faults: 1, deaths: 1 },
+    {
+      edits: ['claim template=crashing', 'claim template=2', 'claim replicas=4', 'claim replicas=0'],
+      faults: ['restart %', 'delete pod %', 'delete volume %', 'fail %'],
+    },
+  ),
+  sweep(
+    '3 in memory with settings that cannot start',
+    [...steadyStatePrelude(3, ' memory'), 'claim template=crashing'],
+    { faults: 1, deaths: 1 },
+    { faults: ['restart %', 'delete pod %'] },
+  ),
+  sweep(
     '1 moved to another class',
     steadyStatePrelude(1),
     { edits: 2, deaths: 1, jumps: 1 },

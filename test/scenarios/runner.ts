@@ -183,6 +183,9 @@ export const describeStep = (step: Step): string => {
       return `CompleteRecovery as ${step.clusterID} at ${step.revision}`;
     case 'AbandonRecovery':
       return `AbandonRecovery ${names([...step.pods, ...step.volumes])}: ${step.why}`;
+    case 'RecordTrial':
+      return `RecordTrial: ${step.why}`;
+    case 'CheckImage':
     case 'StartSearch':
     case 'EndSearch':
     case 'BlockWrites':

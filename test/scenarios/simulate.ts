@@ -7,6 +7,7 @@
  * controller can crash between any two, and {@link assertSafeState} tests for forbidden states after each effect.
  */
 
+import assert from 'node:assert/strict';
 import type {
   EtcdMember as EtcdMemberObject,
   EtcdMemberSpec,
@@ -96,6 +97,7 @@ export type SimPod = {
   templateHash: string;
   restartHash: string;
   version: string;
+  template?: string | undefined;
   metadata: string;
   verified: string | undefined;
   memory: boolean;
@@ -361,8 +363,12 @@ export const hasQuorum = (sim: Simulation, etcd: SimEtcd): boolean => {
   return voters.length > 0 && voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
+/** etcd exits at every start with a template whose name begins with this. */
+const CRASHING = 'crashing';
+
 /** Starts etcd in its container. Returns its exit status, or undefined if it keeps running. */
 const startEtcd = (sim: Simulation, pod: SimPod): Exit | undefined => {
+  if (pod.template?.startsWith(CRASHING) === true) return { code: 2, message: 'panic: these settings never work' };
   const { config } = pod;
   const peers = peersOf(config);
   const disk = diskOf(sim, pod);
@@ -1219,6 +1225,7 @@ const newPod = (
   member: SimMember,
   incarnation: string,
   config: string,
+  { spec, ...hashes } = clusterState.slots.find((slot) => slot.member.uid === member.uid)?.member ?? assert.fail(),
 ): SimPod => ({
   name: incarnationName(member.name, incarnation),
   uid: nextID(sim, 'pod'),
@@ -1231,9 +1238,10 @@ const newPod = (
   voterRole: false,
   ready: false,
   config,
-  templateHash: templateHash(member.shape),
-  restartHash: restartHash(member.shape),
-  version: member.shape.version,
+  templateHash: hashes.templateHash,
+  restartHash: hashes.restartHash,
+  version: spec.version,
+  template: spec.template.spec.containers[0]?.image,
   metadata: appliedMetadata(member.shape),
   verified: undefined,
   memory: member.shape.medium === 'Memory',
@@ -1501,6 +1509,18 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'RecordSurge':
       changeQuorum(sim, decision, step.records as Partial<EtcdQuorumStatus>);
       return undefined;
+    case 'RecordTrial': {
+      const asking = sim.members.find(({ uid }) => uid === step.askedBy?.uid);
+      if (asking !== undefined) {
+        asking.retry = false;
+        yield;
+      }
+      if (clusterState.quorum === undefined) return undefined;
+      const status = omitUndefined({ ...clusterState.quorum.status, trial: step.trial });
+      const after = classify({ ...clusterState.observed, quorum: { ...clusterState.quorum, status } });
+      writeQuorum(sim, decision, buildQuorumStatus(decision, after, {}));
+      return undefined;
+    }
     case 'MakeVolumeEarly': {
       const member = sim.members.find(({ name }) => name === step.member);
       if (member === undefined) return undefined;
@@ -1841,6 +1861,8 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'DeleteCopiedSecrets':
     case 'FetchCertificates':
       throw new Violation(`${step.do}: TLS and passwords are not simulated`);
+    case 'CheckImage':
+      throw new Violation('image checks are not simulated, so that every bad image reaches a member');
     case 'DivertClients':
     case 'ResizePod':
     case 'RecordGrowth':
@@ -1948,6 +1970,9 @@ export const assertSafeState = (sim: Simulation): void => {
     const learners = etcd.members.filter(({ isLearner }) => isLearner).length;
     if (learners > 1) throw new Violation(`${learners} learners`);
   }
+  const crashing = sim.pods.filter((pod) => pod.template?.startsWith(CRASHING) && !pod.deleting);
+  if (crashing.length > 1 && sim.served.length > 0)
+    throw new Violation(`${crashing.map(({ name }) => name).join(', ')} all have settings that have never served`);
   const tokens = new Set(
     sim.pods
       .filter(({ config }) => setting(config, 'initial-cluster-state') === 'new')

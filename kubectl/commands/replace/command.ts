@@ -105,7 +105,7 @@ ${TASK_CODES_TEXT}`,
 
 export const retry: Command = {
   name: 'retry',
-  summary: 'Retry a member that the operator has stopped repairing',
+  summary: 'Retry a repair or a change that the operator has given up',
   argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
   helpFooter: TASK_CODES_TEXT,
   run: task<MemberRetry>({

@@ -23,6 +23,7 @@ const RETRY_EFFECTS: Readonly<Partial<Record<Reason, string>>> = {
   ForeignIdentity: 'will start it once more and verify its data again. Restore the correct volume first',
   RevisionTooLow: 'will start it once more and verify its data again. Restore the correct volume first',
   RepairExhausted: 'will repair it once more. Fix the cause first, or this repair will fail too',
+  RolloutFailed: 'will try the change once more. Fix the cause first, or it will fail again',
 };
 
 export const hasRetryRequest = ({ metadata }: EtcdMember): boolean =>
@@ -35,7 +36,9 @@ export const buildRetry = (observed: ObservedCluster, member: EtcdMember, isRequ
   // Only the cluster's condition reports that repairs are exhausted. The member's condition just reports its problem.
   const exhausted =
     status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.details?.members?.includes(name) === true;
-  const problem = exhausted ? status.waitsFor : own;
+  // The operator accepts this request from any member that serves.
+  const hasFailed = serving && status.waitsFor?.reason === 'RolloutFailed';
+  const problem = exhausted || hasFailed ? status.waitsFor : own;
   const effect = problem === undefined ? undefined : RETRY_EFFECTS[problem.reason as Reason];
   const report = (stage: TaskStage, says: string): MemberRetry => ({
     apiVersion: OUTPUT_VERSION,
@@ -48,7 +51,7 @@ export const buildRetry = (observed: ObservedCluster, member: EtcdMember, isRequ
     ...omitUndefined({ problem }),
   });
   if (hasRetryRequest(member)) return report('Running', `A retry of ${name} has been requested.`);
-  if (serving && !exhausted)
+  if (serving && !exhausted && (isRequested || !hasFailed))
     return report(
       isRequested ? 'Done' : 'Refused',
       `${name} is serving.${isRequested ? '' : ' There is nothing to retry.'}`,

@@ -4,16 +4,25 @@ import type { StepOf } from '../../core/cluster/steps.ts';
 import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { earlyVolume, placeholderPod, USED } from '../../core/pods/placeholder.ts';
 import { KubeError, resources } from '../../ports/kube.ts';
-import { createIfAbsent, DONE, deleteAll, type Outcome, patchVolume, type StepContext } from '../writes.ts';
+import {
+  createIfAbsent,
+  DONE,
+  deleteAll,
+  memberToStart,
+  type Outcome,
+  patchVolume,
+  type StepContext,
+} from '../writes.ts';
 
 export const provisionVolumeEarly = async (stepCtx: StepContext, step: StepOf<'MakeVolumeEarly'>): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
   const member = ctx.caches.members.get(observed.namespace, step.member);
-  if (member === undefined) return DONE;
+  const next = memberToStart(stepCtx, { name: step.member });
+  if (member === undefined || next === undefined) return DONE;
   const incarnation = {
     namespace: observed.namespace,
     member: step.member,
-    spec: joiningSpec(decision.clusterState, { name: step.member, spec: member.spec }),
+    spec: joiningSpec(decision.clusterState, next),
     token: ctx.generateToken(),
     clusterUID: decision.clusterState.quorum?.controllerUID,
   };

@@ -8,12 +8,13 @@ import type { Cause } from '../../core/report/status-input.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
-import { fixedHash, restartHash, templateHash } from '../template-hash.ts';
+import { fixedHash, templateHash } from '../template-hash.ts';
 import {
   createIfAbsent,
   DELETION_REQUESTED,
   DONE,
   deletePods,
+  memberToStart,
   type Outcome,
   patchQuorumStatus,
   raiseRevisionFloor,
@@ -26,7 +27,7 @@ import { clearRequestAnnotation } from './requests.ts';
 
 const startMember = async (stepCtx: StepContext, placement: Placement): Promise<Cause | undefined> => {
   const { ctx, observed, decision } = stepCtx;
-  const member = observed.members.find(({ uid }) => uid === placement.member.uid);
+  const member = memberToStart(stepCtx, placement.member);
   if (member === undefined) return undefined;
   const { fill } = placement;
   if (fill !== undefined && ctx.agentImage === undefined) return agentImageUnknown;
@@ -35,7 +36,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     ...self,
     spec: joiningSpec(decision.clusterState, member),
     templateHash: templateHash(member.spec),
-    restartHash: restartHash(member.spec),
+    restartHash: member.restartHash,
     fixedHash: fixedHash(member.spec),
     config: placement.config,
     // The member ID is recorded on a volume only once its member votes.

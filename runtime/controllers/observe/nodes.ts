@@ -23,10 +23,12 @@ export type NodeContext = Pick<ControllerContext, 'kube'> & {
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** Keeps only the Ready condition of a Node's status, which can list 50 images. */
+/** Keeps only the Ready condition and the size of a Node's status, which can list 50 images. */
 const trimStatus = (node: Stored<Node>): void => {
   delete node.metadata.managedFields;
-  Object.assign(node, { status: { conditions: node.status?.conditions?.filter(({ type }) => type === 'Ready') } });
+  const { conditions, allocatable: { cpu, memory } = {} } = node.status ?? {};
+  const ready = conditions?.filter(({ type }) => type === 'Ready');
+  Object.assign(node, { status: { conditions: ready, allocatable: omitUndefined({ cpu, memory }) } });
 };
 
 /** Strips the fields that the controller does not read from a cached Node. */

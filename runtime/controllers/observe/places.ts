@@ -2,7 +2,7 @@
 import type { Node, PodSpec } from 'kubernetes-types/core/v1.js';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import type { Place } from '../../core/cluster/observed.ts';
-import { isSchedulable, mayRunOn } from '../../core/pods/scheduling.ts';
+import { exceededResource, isSchedulable, mayRunOn } from '../../core/pods/scheduling.ts';
 import type { Caches } from '../context.ts';
 import { observedNode, readZone } from './nodes.ts';
 
@@ -16,7 +16,8 @@ const samplePlaces = (nodes: Caches['nodes'], pod: PodSpec): readonly Place[] =>
     const zone = readZone(node);
     const count = counts.get(zone);
     if (count === MAX_NODES_PER_ZONE || !mayRunOn(pod, node)) continue;
-    const available = observedNode(node)?.is === 'ready' && isSchedulable(pod, node);
+    const available =
+      observedNode(node)?.is === 'ready' && isSchedulable(pod, node) && exceededResource(pod, node) === undefined;
     if (available || count === undefined) places.push({ node: node.metadata.name, zone, available });
     counts.set(zone, (count ?? 0) + Number(available));
   }
@@ -25,7 +26,7 @@ const samplePlaces = (nodes: Caches['nodes'], pod: PodSpec): readonly Place[] =>
 
 /** Leaves out the kubelet's heartbeats. */
 const schedulingFields = (node: Node | undefined): unknown =>
-  node === undefined ? undefined : [node.metadata?.labels, node.spec, observedNode(node)?.is];
+  node === undefined ? undefined : [node.metadata?.labels, node.spec, node.status?.allocatable, observedNode(node)?.is];
 
 /** Keyed by the template of a cached EtcdMember, so an entry is dropped with that object. */
 type Samples = { byTemplate: WeakMap<PodSpec, readonly Place[]> };

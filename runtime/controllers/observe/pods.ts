@@ -117,6 +117,7 @@ export const observedPod = async (
     zone: node === undefined ? undefined : readZone(ctx.caches.nodes.get('', node)),
     ip,
     ready: isReady(pod),
+    readySince: isReady(pod) ? milliseconds(condition('Ready')?.lastTransitionTime) : undefined,
     unschedulable: unschedulable(pod),
     scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
     createdAt: milliseconds(metadata.creationTimestamp) ?? ctx.clock.now(),

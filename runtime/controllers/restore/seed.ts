@@ -7,7 +7,7 @@ import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isRejection, isWebhookDown, resources } from '../../ports/kube.ts';
 import { rootSecretName } from '../certificates/in-use-secrets.ts';
-import { createIfAbsent, DONE, type Outcome, reserveSlot, type StepContext } from '../writes.ts';
+import { createIfAbsent, DONE, memberToStart, type Outcome, reserveSlot, type StepContext } from '../writes.ts';
 
 export type SeedOptions = {
   readonly member: ObjectName;
@@ -47,7 +47,7 @@ const rootCredentials = ({ ctx, observed, decision }: StepContext): string | und
 export const seed = async (stepCtx: StepContext, step: SeedOptions): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
   const { quorum } = decision.clusterState;
-  const member = observed.members.find(({ uid }) => uid === step.member.uid);
+  const member = memberToStart(stepCtx, step.member);
   const { agentImage } = ctx;
   if (member === undefined) return DONE;
   if (agentImage === undefined) return { was: 'refused', cause: agentImageUnknown };

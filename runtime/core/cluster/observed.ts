@@ -85,7 +85,10 @@ export type ObservedNode =
 export type Place = {
   readonly node: string;
   readonly zone?: string | undefined;
-  /** Whether it is ready and accepts new Pods at present. Its free CPU, memory and storage are not known. */
+  /**
+   * Whether it is ready, accepts new Pods at present and is large enough for a member. How much of its CPU, memory and
+   * storage is free is not known.
+   */
   readonly available: boolean;
 };
 
@@ -152,6 +155,8 @@ export type ObservedPod = {
   readonly zone?: string | undefined;
   readonly ip: string | undefined;
   readonly ready: boolean;
+  /** When it last became ready. Absent while it is not ready, and in simulations. */
+  readonly readySince?: Instant | undefined;
   /** The scheduler's message while the Pod is unschedulable. */
   readonly unschedulable: string | undefined;
   /** When the Pod was bound to a node. */
@@ -253,6 +258,16 @@ export type ObservedPlaceholder = {
   readonly name: string;
   readonly uid: string;
   readonly incarnation: string;
+};
+
+/** A Pod that pulls and starts an etcd image on a member's node. */
+export type ObservedImageCheck = {
+  /** Name of the EtcdMember. */
+  readonly member: string;
+  /** Undefined if the API server has recently rejected the Pod. */
+  readonly pod:
+    | Pick<ObservedPod, 'name' | 'uid' | 'phase' | 'createdAt' | 'restartHash' | 'node' | 'container'>
+    | undefined;
 };
 
 /** An empty volume that is provisioned ahead of time for the next member. */
@@ -517,6 +532,10 @@ export type Observed = {
     /** Names of the EtcdMembers whose early volume recently failed to be created. */
     readonly failed: readonly string[];
   };
+  /** Sorted by member. Absent in simulations, which check no image. */
+  readonly imageChecks?: readonly ObservedImageCheck[] | undefined;
+  /** Set to plan without a change of settings that the checks before a restart have rejected. */
+  readonly isChangeRefused?: true;
   /** Sorted by kind and name. */
   readonly foreign: readonly ObservedForeign[];
   /**

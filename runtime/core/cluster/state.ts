@@ -9,6 +9,7 @@ import type { Fact } from './fact.ts';
 import { known, knownOr, unknown } from './fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedVolume } from './observed.ts';
 import { currentSeeding } from './seeding-view.ts';
+import { assignSettings, findChange, type SettingsChange } from './settings.ts';
 import { type CertificateRole, type Trust, trustBundle, trustedCAs } from './trust.ts';
 
 /** Whether a running member has the data that it is expected to have. */
@@ -24,6 +25,7 @@ export type Identity =
     };
 
 export type Slot = {
+  /** Its spec and hashes are those for its next Pod, which may be the settings that last served. See settings.ts. */
   readonly member: ObservedMember;
   /** Token of the current incarnation. Undefined while the slot is empty. */
   readonly incarnation: string | undefined;
@@ -60,6 +62,8 @@ export type ClusterState = {
   readonly leaderID: string | undefined;
   /** The CAs that a member must trust if it starts now. */
   readonly trust: Trust;
+  /** Undefined if the spec has the settings that last served, or if none have served yet. */
+  readonly change: SettingsChange | undefined;
 };
 
 /** The EtcdQuorum, which holds the controller's records, exists. */
@@ -358,7 +362,9 @@ const normalize = (observed: Observed, clusterID: string | undefined): Observed 
 export const classify = (gathered: Observed): ClusterState => {
   const clusterID = resolveClusterID(gathered);
   const observed = normalize(gathered, clusterID);
-  const slots = observed.members.map((member) => classifySlot(observed, member, clusterID));
+  const asWritten = observed.members.map((member) => classifySlot(observed, member, clusterID));
+  const change = findChange(observed, asWritten, clusterID);
+  const slots = change === undefined ? asWritten : assignSettings(observed, change, asWritten);
   return {
     observed,
     quorum: observed.quorum,
@@ -367,6 +373,7 @@ export const classify = (gathered: Observed): ClusterState => {
     occupied: slots.filter(({ incarnation }) => incarnation !== undefined),
     leaderID: resolveLeader(slots, observed, clusterID),
     trust: buildTrust(observed),
+    change,
   };
 };
 

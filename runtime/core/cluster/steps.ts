@@ -15,6 +15,7 @@ import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Instant } from './fact.ts';
 import type { ObservedDefrag } from './observed.ts';
+import type { Trial } from './settings.ts';
 import type { SurgeRecords } from './surge.ts';
 import type { CertificateRole, Trust } from './trust.ts';
 
@@ -239,7 +240,7 @@ export type Step =
    * which is cleaned up.
    */
   | { readonly do: 'MakeVolumeEarly'; readonly member: string }
-  /** Deletes placeholder Pods, and early volumes that no member has used. */
+  /** Deletes placeholder and image check Pods, and early volumes that no member has used. */
   | { readonly do: 'DeleteEarly'; readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] }
   | { readonly do: 'Promote'; readonly target: string; readonly memberID: string }
   /** Updates the peer URL of a member, which keeps its ID. Idempotent. */
@@ -301,6 +302,20 @@ export type Step =
       readonly do: 'WriteMetadata';
       readonly pods: readonly (ObjectName & MetadataPatch)[];
       readonly volumes: readonly (ObjectName & MetadataPatch)[];
+    }
+  /** Creates a Pod on the node of each of these members that runs the new image. The names are deterministic. */
+  | { readonly do: 'CheckImage'; readonly members: readonly string[] }
+  /** One status write with a resourceVersion precondition, before the Pods that it allows or forbids are created. */
+  | {
+      readonly do: 'RecordTrial';
+      readonly why: string;
+      readonly trial: Trial | undefined;
+      /** Set if the trial has failed. */
+      readonly reason?: Reason;
+      /** The EtcdMember whose new Pod must pass a dry run first. */
+      readonly starts?: string;
+      /** The EtcdMember whose annotation requested a retry. The annotation is removed first. */
+      readonly askedBy?: ObjectName;
     }
   /** Marks the Pod as outdated whatever the spec says later, and then requests other resources for its etcd. */
   | {

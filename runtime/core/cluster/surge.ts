@@ -30,12 +30,16 @@ export const withoutStandIn = (s: ClusterState): ClusterState => {
   return { ...s, occupied: s.occupied.filter((slot) => slot !== standIn) };
 };
 
+/** Whether some node could take a member with the settings in the spec, if it were empty. */
+export const hasNodeForMember = ({ observed }: ClusterState): boolean =>
+  observed.places?.some(({ available }) => available) !== false;
+
 /** Whether a member is removed before its successor joins if there is no room for a stand-in. */
-export const mayRemoveFirst = ({ quorum }: ClusterState, { purpose }: Pick<Surge, 'purpose'>): boolean =>
-  (purpose === 'Deletion' || purpose === 'Rollout') &&
-  (quorum?.spec.replicas ?? 0) > 1 &&
+export const mayRemoveFirst = (s: ClusterState, { purpose }: Pick<Surge, 'purpose'>): boolean =>
+  (purpose === 'Deletion' || (purpose === 'Rollout' && (hasNodeForMember(s) || s.change?.failure !== undefined))) &&
+  (s.quorum?.spec.replicas ?? 0) > 1 &&
   // The new storage class may be what the stand-in failed on, in which case the successor would fail too.
-  quorum?.spec.replaceVolumes !== true;
+  s.quorum?.spec.replaceVolumes !== true;
 
 export const withNoRoom = (s: ClusterState, { standIn: _, ...surge }: Surge, noRoom: string): Surge => ({
   ...surge,

@@ -25,7 +25,7 @@ import {
   waitForVoters,
   wasBegun,
 } from '../pods/member-predicates.ts';
-import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
+import { isOutdated, needsReplacementToServe, needsRolloutToServe } from '../pods/outdated.ts';
 import { divergedVoters, hasCorruptAlarm } from '../repair/corrupt.ts';
 import { damagedVoters, damageOf, isDamagedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
 import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
@@ -59,7 +59,8 @@ const mustBeReplacedFirst = (s: ClusterState, slot: Slot): boolean => {
   // The user has deleted the member or its volume, and the member is unhealthy.
   const isDeletedAndUnhealthy = (slot.member.deleting || isVolumeHeldByPod(slot)) && isDown(slot);
   const cannotReturn =
-    entry.value === undefined || (!entry.value.isLearner && (hasLostData(slot) || isDeletedAndUnhealthy));
+    entry.value === undefined ||
+    (!entry.value.isLearner && (hasLostData(slot) || isDeletedAndUnhealthy || needsReplacementToServe(slot)));
   return cannotReturn && hasQuorumWithout(s, entry.value?.id);
 };
 
@@ -106,7 +107,11 @@ const continueAddition = (
     const more = s.occupied.length < desiredSize(s);
     const admitted = slot?.pod?.voterRole === true && isVerifiedStart(slot.pod) && isHealthyVoter(slot);
     const isUnrecoverable = (of: Slot): boolean =>
-      hasLostData(of) || isVolumeHeldByPod(of) || isLostWithNode(s, of) || damageOf(of) !== undefined;
+      hasLostData(of) ||
+      isVolumeHeldByPod(of) ||
+      isLostWithNode(s, of) ||
+      damageOf(of) !== undefined ||
+      needsReplacementToServe(of);
     return unwanted ||
       urgent ||
       slot.serving ||

@@ -20,6 +20,7 @@ import {
   waitForOldMembers,
   waitForVoters,
 } from '../pods/member-predicates.ts';
+import { needsReplacementToServe } from '../pods/outdated.ts';
 import { divergedVoters } from '../repair/corrupt.ts';
 import { damagedVoters } from '../repair/damaged-data.ts';
 import { votersOnLostNodes } from '../repair/lost-nodes.ts';
@@ -61,6 +62,8 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
           ? { slot, why: 'its Pod is gone and its data was in memory', reason: 'MemoryLost', safe }
           : { slot, why: 'its volume is gone', reason: 'VolumeLost', safe },
       );
+    } else if (needsReplacementToServe(slot)) {
+      lost.push({ slot, why: 'it keeps crashing with outdated settings', reason: 'ReplacementHeld', safe });
     } else if (member.deleting) {
       deleted.push({ slot, why: 'its EtcdMember was deleted', reason: 'ReplacementHeld', safe, isMove });
     } else if (isVolumeHeldByPod(slot)) {

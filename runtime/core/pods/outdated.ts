@@ -1,4 +1,5 @@
 import type { Slot } from '../cluster/state.ts';
+import { isCrashLooping } from './crash-loop.ts';
 
 /**
  * Whether a member needs a new Pod because its template, options or version changed. Changes that can be applied in
@@ -16,3 +17,7 @@ export const isOutdated = ({ pod, member }: Slot): boolean =>
  */
 export const needsRolloutToServe = (slot: Slot): boolean =>
   slot.pod?.unreadyOther !== undefined && slot.pod.container.ready && isOutdated(slot);
+
+/** Whether an in-memory member keeps crashing with settings that it should no longer have. Only a new member helps. */
+export const needsReplacementToServe = (slot: Slot): boolean =>
+  slot.volatile && slot.pod !== undefined && isOutdated(slot) && isCrashLooping(slot.pod);

@@ -2,8 +2,10 @@
 import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import { RESIZABLE } from '../../../api/restart-part.ts';
 import { matchesSelector, meetsRequirement, type Requirement, toRequirements } from '../../../api/selectors.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { quantityToNumber } from '../../../api/util/quantity.ts';
 
 /** The labels with which Kubernetes and cloud providers name a zone or region, unlike a user's `security-zone`. */
 export const isTopologyKey = (key: string): boolean =>
@@ -62,6 +64,14 @@ const excludingTaint = (pod: PodSpec, { spec }: Node): Taint | undefined =>
 export const mayRunOn = (pod: PodSpec, node: Node): boolean =>
   excludingField(pod, node, () => true) === undefined && excludingTaint(pod, node) === undefined;
 
+/** The resource of which the Pod requests more than the node has in total. A missing request defaults to the limit. */
+export const exceededResource = ({ containers }: PodSpec, { status }: Node): string | undefined =>
+  RESIZABLE.find((name) => {
+    const amounts = containers.map(({ resources }) => resources?.requests?.[name] ?? resources?.limits?.[name] ?? '0');
+    const requested = amounts.reduce((total, amount) => total + (quantityToNumber(amount) ?? 0), 0);
+    return requested > (quantityToNumber(status?.allocatable?.[name] ?? '') ?? Number.POSITIVE_INFINITY);
+  });
+
 /** Whether the node accepts the Pod at present, given its cordon and the transient taints that {@link mayRunOn} ignores. */
 export const isSchedulable = (pod: PodSpec, { spec }: Node): boolean =>
   spec?.unschedulable !== true &&
@@ -83,6 +93,11 @@ export const placementConflict = (pod: PodSpec, { nodes, isZonal, hasEmptyArea }
   const location = `is on node ${first.metadata?.name}`;
   const field = excludingField(pod, first, () => true);
   if (field !== undefined) return `${location}, which the ${field} of the Pod excludes`;
+  const resource = exceededResource(pod, first);
+  if (resource !== undefined) {
+    const total = first.status?.allocatable?.[resource];
+    return `${location}, whose allocatable ${resource} of ${total} is less than the resources of the Pod request`;
+  }
   const taint = excludingTaint(pod, first);
   return taint === undefined ? undefined : `${location}, whose taint ${taint.key} the Pod does not tolerate`;
 };

@@ -1,13 +1,16 @@
 /** Rules for clusters without quorum. */
 
 import { incarnationName } from '../../../api/names.ts';
+import type { Reason } from '../../../api/reasons.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { hasSettingsOf } from '../cluster/settings.ts';
 import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { reportOnly, SUSPENDED } from '../cluster/suspension.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
+import { settingsFailure } from '../pods/settings-failure.ts';
 import { lostWithOldMembers, mayOldMembersHaveData } from '../takeover/quorum-loss.ts';
 import { hasOldMembers } from '../takeover/state/old-members.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
@@ -119,6 +122,31 @@ const mayRegainQuorum = (s: ClusterState, voters: number): boolean => {
   return intact.length >= majority(voters);
 };
 
+/** Reasons that leave a member's data intact. Other failures may come from its volume, unless its settings are new. */
+const SETTINGS_REASONS: readonly Reason[] = [
+  'ImagePullFailed',
+  'OptionsRefused',
+  'OtherContainerFails',
+  'OutOfMemory',
+  'Unschedulable',
+  'VersionUnsupported',
+];
+
+/** The voters that only their settings keep from starting, if quorum would return with them. */
+const heldBySettings = (s: ClusterState, voters: number): readonly Slot[] => {
+  const intact = s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
+  const held = intact.filter((slot) => {
+    const reason = settingsFailure(s, slot)?.reason;
+    const isNew = s.change !== undefined && hasSettingsOf(slot, s.change.wanted);
+    return reason !== undefined && (isNew || SETTINGS_REASONS.includes(reason));
+  });
+  const running = intact.filter(
+    (slot) =>
+      slot.pod?.container.state === 'running' && !slot.pod.deleting && (slot.pod.host?.is ?? 'ready') === 'ready',
+  );
+  return new Set([...held, ...running]).size >= majority(voters) ? held : [];
+};
+
 /** Copied volumes never regain quorum by themselves, so a recovery is offered immediately. */
 const copiedCluster = (s: ClusterState, confirmation: Confirmation): Step | undefined => {
   const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
@@ -178,6 +206,11 @@ export const quorumLost: Rule<Unlisted> = {
       );
     }
     // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
+    const held = heldBySettings(s, voters).map(({ member }) => member.name);
+    if (held.length > 0) {
+      const cure = `no recovery is needed, because quorum returns once ${held.join(', ')} can start; see the Degraded condition for what to correct`;
+      return wait('QuorumLost', `${lost}; ${cure}`, RETRY_MS, { quorumMayReturn: true });
+    }
     const advised = recoveryAdvice(s);
     if (advised !== undefined && mayRegainQuorum(s, voters)) {
       return wait('QuorumLost', [lost, ...describeRemainingData(s), QUORUM_MAY_RETURN].join('; '), RETRY_MS, {

@@ -112,6 +112,11 @@ export const changeStartedBy = ({ clusterState: s, step }: Decision): Change | u
       const slots = s.occupied.filter(({ member }) => step.placements.some((place) => place.member.uid === member.uid));
       return restartChange(s, slots, s.quorum?.status.phase === 'Paused' ? 'Resume' : 'Restart', false);
     }
+    // Settings that fail before any member restarts still get a trace. Without targets, it ends as abandoned.
+    case 'RecordTrial': {
+      const id = `settings/${s.quorum?.uid}/${step.trial?.failure?.time}`;
+      return step.reason === undefined ? undefined : { id, kind: 'Rollout', since: s.observed.now, targets: [] };
+    }
     case 'DefragmentAsked': {
       const targets = withPods([step.pod]).map(({ member, incarnation }) => ({ member: member.name, incarnation }));
       return { id: `defrag/${step.defrag.uid}/${step.target}`, kind: 'Defragment', since: s.observed.now, targets };
@@ -140,7 +145,7 @@ export type ChangeOutcome =
   | 'deleted';
 
 /** The outcome of an unrecorded change, or undefined while it is in progress. */
-export const observedOutcome = ({ kind, targets }: Change, s: ClusterState): ChangeOutcome | undefined => {
+export const observedOutcome = ({ kind, targets, since }: Change, s: ClusterState): ChangeOutcome | undefined => {
   if (kind === 'Deletion') return undefined;
   const replicas = s.quorum?.spec.replicas;
   if (kind === 'Pause') {
@@ -148,6 +153,8 @@ export const observedOutcome = ({ kind, targets }: Change, s: ClusterState): Cha
     return s.slots.every(({ member }) => member.pods.length === 0) ? 'stopped' : undefined;
   }
   if (replicas === 0) return 'abandoned';
+  const { member: failed, time = '' } = s.change?.failure ?? {};
+  if (Date.parse(time) > since && targets.some(({ member }) => member === failed)) return 'abandoned';
   const present = targets.flatMap(({ member, incarnation }) => {
     const slot = s.occupied.find((one) => one.member.name === member && one.incarnation === incarnation);
     return slot === undefined || s.quorum?.status.operation?.target === member ? [] : [slot];

@@ -3,7 +3,7 @@
 import type { MemberDetails } from '../../../api/conditions.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
-import { CONTAINER, incarnationName } from '../../../api/names.ts';
+import { incarnationName } from '../../../api/names.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
@@ -18,16 +18,14 @@ import {
   spaceOf,
   volumeBytes,
 } from '../cluster/alarms.ts';
-import { buildConditions, toConditionStatus, truncateMessage } from '../cluster/conditions.ts';
+import { buildConditions, toConditionStatus } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
-import type { ObservedPod } from '../cluster/observed.ts';
 import { currentSeeding } from '../cluster/seeding-view.ts';
 import { currentSlowness, describeSlowness } from '../cluster/slow-members.ts';
 import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
 import { currentDifference, describeDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
-import { isFailing } from '../pods/crash-loop.ts';
-import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
+import { containerProblem, isWaitingForDns, withoutReplacement } from '../pods/container-problems.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
@@ -38,14 +36,6 @@ import { isOfReplacedCluster, waitsAfterDrain, waitsForNewNode } from './planned
 
 /** Grace period for the scheduler and provisioner, during which a Pod without a node or volume is not a problem. */
 const SCHEDULING_GRACE_MS = 4_000;
-
-/**
- * Time allowed for the kubelet to set up a Pod's volume, network and image. Moving a cloud disk can take two minutes.
- */
-const POD_SETUP_TIMEOUT_MS = 180_000;
-
-/** Time allowed for a container other than etcd to become ready. */
-const SIDECAR_READY_TIMEOUT_MS = 120_000;
 
 export type MemberReport = {
   readonly phase: NonNullable<EtcdMemberStatus['phase']>;
@@ -70,111 +60,6 @@ const report = (
   isProblem,
   details,
 });
-
-const withoutReplacement = (message: string, shorter: string): MemberDetails =>
-  shorter === message ? {} : { messageWithoutReplacement: truncateMessage(shorter) };
-
-const IMAGE_REASONS = new Set([
-  'ErrImagePull',
-  'ImagePullBackOff',
-  'InvalidImageName',
-  'ErrImageNeverPull',
-  'ErrImageInspect',
-]);
-const CREATE_REASONS = new Set(['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError']);
-
-const describeMemoryLimit = ({ member }: Slot): string => {
-  const limit = member.spec.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.memory;
-  return limit === undefined
-    ? '; the container has no memory limit, so its node ran out of memory'
-    : `; the current limit is ${limit}`;
-};
-
-/** A tmpfs is sized when the Pod is created, and the controller does not delete a Pod that holds in-memory data. */
-const FULL_TMPFS_HINT =
-  '; the data is in memory, so the new size applies only after you delete the Pod, which discards its data. If the other members have no quorum, the cluster must then be recovered from a snapshot';
-
-const hintFor = (slot: Slot, cause: string): string =>
-  cause === 'OutOfMemory' ? describeMemoryLimit(slot) : cause === 'DiskFull' && slot.volatile ? FULL_TMPFS_HINT : '';
-
-const exitReport = (
-  slot: Slot,
-  phase: MemberReport['phase'],
-  pod: ObservedPod,
-  how: string,
-): MemberReport | undefined => {
-  const cause = classifyLastExit(pod, phase === 'Provisioning');
-  if (cause === undefined) return undefined;
-  const describe = (text: string): string => `etcd in Pod ${pod.name} ${how}: ${text}${hintFor(slot, cause.reason)}`;
-  const message = describe(cause.message);
-  const details = withoutReplacement(message, describe(cause.withoutReplacement));
-  return report(phase, exitReasons[cause.reason] ?? 'CrashLooping', message, true, details);
-};
-
-/**
- * With its default back-off, the kubelet restarts a container after about 0, 10, 30 and 70 s, so the fourth restart is
- * the first that is certain to outlast a DNS cache of 30 s. The time covers kubelets with a shorter back-off, and the
- * count covers a slow image pull.
- */
-const DNS_RESTARTS = 4;
-const DNS_GRACE_MS = 60_000;
-
-/**
- * With peer TLS, members look up the address of each new peer, but a Pod's DNS record appears only shortly after its
- * etcd starts, and a cache keeps the first answer. New members are rejected until it expires, which is not a failure.
- */
-const isWaitingForDns = (s: ClusterState, pod: ObservedPod): boolean =>
-  classifyLastExit(pod, true)?.reason === 'PeersNotReached' &&
-  (pod.container.restarts < DNS_RESTARTS || s.observed.now - (pod.scheduledAt ?? pod.createdAt) < DNS_GRACE_MS);
-
-/** Without its write-ahead log, etcd exits well within this time. */
-const OPENS_LOG_WITHIN_MS = 5_000;
-
-/**
- * Whether the running etcd has got past the error of its last exit. A failed join and an empty volume give the same
- * error, and Kubernetes reports it for as long as the next container runs, so it would later look like lost data.
- */
-const hasJoinedSinceExit = (s: ClusterState, pod: ObservedPod): boolean =>
-  classifyLastExit(pod, false)?.reason === 'WipedOrWalGone' &&
-  (pod.etcd.known || s.observed.now - (pod.container.startedAt ?? s.observed.now) > OPENS_LOG_WITHIN_MS);
-
-/** Why a container other than etcd keeps the Pod unready, or undefined while it may still be starting. */
-const otherContainerFailure = (
-  s: ClusterState,
-  { unreadyOther: other, container }: ObservedPod,
-): string | undefined => {
-  if (other === undefined) return undefined;
-  const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
-  if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
-    return `container ${name} cannot start: ${waitingMessage}`;
-  if (isFailing(other)) return `container ${name} is crash-looping, last exit code ${lastExit?.code}`;
-  const runsForMs = s.observed.now - (other.startedAt ?? s.observed.now);
-  return container.ready && runsForMs > SIDECAR_READY_TIMEOUT_MS
-    ? `container ${name} is running but does not become ready`
-    : undefined;
-};
-
-/** Pod setup failures appear only in Events, not in the Pod status, so they are detected with a timeout. */
-const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.now }: ObservedPod): boolean =>
-  container.state === 'waiting' &&
-  container.id === undefined &&
-  container.lastExit === undefined &&
-  s.observed.now - scheduledAt > POD_SETUP_TIMEOUT_MS;
-
-/** Reports a Pod that is blocked by something other than etcd. */
-const blockedPodReport = (
-  s: ClusterState,
-  phase: MemberReport['phase'],
-  pod: ObservedPod,
-): MemberReport | undefined => {
-  // A restore runs in the operator's own init containers, which may take long and are reported by the restore.
-  if (pod.seed !== undefined && pod.container.id === undefined) return undefined;
-  const failure = otherContainerFailure(s, pod);
-  if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
-  if (!isStuckInSetup(s, pod)) return undefined;
-  const why = "see the Pod's Events for what the kubelet cannot set up";
-  return report(phase, 'ContainerNotCreated', `Pod ${pod.name} is scheduled but etcd has not started; ${why}`, true);
-};
 
 /**
  * Reports a problem with the member's node, or undefined if the node is ready. A member that is being restored is not
@@ -211,48 +96,19 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   if (pod.unschedulable !== undefined && !isInGracePeriod) {
     return report(phase, 'Unschedulable', `Pod ${pod.name}: ${pod.unschedulable}`, !waitsForNewNode(s, slot));
   }
-  const { container } = pod;
-  if (container.waitingReason !== undefined && IMAGE_REASONS.has(container.waitingReason)) {
-    return report(
-      phase,
-      'ImagePullFailed',
-      `Pod ${pod.name}: ${container.waitingMessage ?? container.waitingReason}`,
-      true,
-    );
-  }
-  if (container.waitingReason !== undefined && CREATE_REASONS.has(container.waitingReason)) {
-    return report(
-      phase,
-      'ContainerNotCreated',
-      `Pod ${pod.name}: ${container.waitingMessage ?? container.waitingReason}`,
-      true,
-    );
-  }
-  // This container has already been verified, so etcd is past startup and its process or disk is hung.
-  if (isVerifiedStart(pod) && !pod.etcd.known && !pod.ready) {
-    return report(phase, 'NotAnswering', `etcd is running in Pod ${pod.name} but does not respond`, true);
-  }
-  const isPastExit = container.state === 'running' && hasJoinedSinceExit(s, pod);
-  if (phase === 'Provisioning' && !isPastExit && isWaitingForDns(s, pod)) {
+  const problem = containerProblem(s, slot, pod, !restarting);
+  if (problem !== undefined) return report(phase, problem.reason, problem.message, true, problem.details);
+  if (!restarting && isWaitingForDns(s, pod)) {
     return report(
       phase,
       'Starting',
       `Pod ${pod.name} is restarting because the other members could not resolve its DNS name yet`,
     );
   }
-  const exited =
-    container.state !== 'running'
-      ? exitReport(slot, phase, pod, `exited with code ${container.lastExit?.code}`)
-      : container.restarts > 2 && !pod.ready && !isPastExit
-        ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
-        : undefined;
-  if (exited !== undefined) return exited;
-  const blocked = blockedPodReport(s, phase, pod);
-  if (blocked !== undefined) return blocked;
   return report(
     phase,
     restarting ? 'Restarting' : 'Starting',
-    container.state === 'running'
+    pod.container.state === 'running'
       ? `etcd is running in Pod ${pod.name} but is not ready yet`
       : `Pod ${pod.name} is starting`,
   );

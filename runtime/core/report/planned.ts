@@ -7,8 +7,10 @@ import type { Instant } from '../cluster/fact.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
 import { activeSurge } from '../cluster/surge.ts';
+import { isRegainingMembers } from '../members/regaining.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
+import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 
@@ -26,7 +28,7 @@ const previousPhase = (s: ClusterState): Phase | undefined => s.quorum?.status.p
 const needsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) ||
   hasOutdatedTrust(s, slot) ||
-  (s.quorum !== undefined && slot.member.spec.version !== s.quorum.spec.version);
+  (s.quorum !== undefined && s.change?.failure === undefined && slot.member.spec.version !== s.quorum.spec.version);
 
 /** Whether the member needed a restart when its Pod started terminating. */
 const neededRestart = (s: ClusterState, slot: Slot): boolean =>
@@ -73,27 +75,9 @@ export const waitsAfterDrain = (s: ClusterState, slot: Slot): boolean =>
   slot.pod?.unschedulable !== undefined &&
   !isRestartOverdue(s, slot);
 
-/** How long an autoscaler may take to add a node. */
-const NEW_NODE_TIMEOUT_MS = 300_000;
-
 /** Whether the Pod is unschedulable, but an autoscaler, which acts only on such Pods, may still add a node for it. */
 export const mayGetNewNode = (s: ClusterState, pod: ObservedPod | undefined): boolean =>
   pod?.unschedulable !== undefined && s.observed.now - pod.createdAt <= NEW_NODE_TIMEOUT_MS;
-
-/** Whether members are being added to make up for ones that the cluster has lost, rather than to scale it up. */
-const isRegainingMembers = ({ quorum }: ClusterState): boolean =>
-  (quorum?.status.pastChanges ?? [])
-    .filter(({ kind, target, outcome }, at, all) => {
-      // Emptying the slot of a learner that never joined loses no member.
-      const before = all[at - 1];
-      const neverJoined = before?.kind === 'AddMember' && before.outcome === 'abandoned' && before.target === target;
-      return outcome !== 'abandoned' && !(kind === 'ReplaceMember' && neverJoined);
-    })
-    .reduce((lost, { kind }) => {
-      if (kind === 'AddMember') return Math.max(0, lost - 1);
-      if (kind === 'ReplaceMember' || kind === 'RemoveOrphan') return lost + 1;
-      return kind === 'RecoverQuorum' || kind === 'RestoreInPlace' ? (quorum?.spec.replicas ?? 1) - 1 : 0;
-    }, 0) > 0;
 
 /**
  * Whether the member waits for a new node as part of a bootstrap, scale-up, rollout or resumption. After a failure the
@@ -105,7 +89,7 @@ export const waitsForNewNode = (s: ClusterState, slot: Slot): boolean => {
   if (kind === 'AddMember' && target === slot.member.name) return !isRegainingMembers(s);
   const before = previousPhase(s);
   if (s.clusterID === undefined || before === 'Bootstrapping' || before === 'Resuming') return true;
-  return before === 'Updating' && s.occupied.length > 1;
+  return before === 'Updating' && s.occupied.length > 1 && s.change?.failure === undefined;
 };
 
 /**

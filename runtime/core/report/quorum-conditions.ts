@@ -20,6 +20,7 @@ import { measureAdopted, spaceExhausted } from '../repair/space.ts';
 import { scaledUpWarning } from '../takeover/report.ts';
 import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
+import { failedChange, failingMembers } from './failed-settings.ts';
 import { mayGetNewNode } from './planned.ts';
 import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
@@ -122,6 +123,8 @@ const progressing = (state: State): ConditionValue => {
   const [notGrown] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];
   if (notGrown !== undefined) return { status: 'False', reason: 'VolumeNotGrown', message: notGrown };
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
+  const failed = failedChange(s);
+  if (failed !== undefined) return { ...failed, status: 'False' };
   // False, so that the progress deadline starts with the rollout itself.
   if (decision.step.do === 'Wait' && decision.step.reason === 'RolloutQueued')
     return { ...decision.step, status: 'False' };
@@ -204,6 +207,8 @@ const stalled = (state: State): ConditionValue => {
   const { s, decision, phase, problems, membershipChange } = state;
   const { about, step } = decision;
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
+  const failed = failedChange(s) ?? failingMembers(state);
+  if (failed !== undefined) return { ...failed, status: 'True' };
   const failing = failingRestore(state);
   if (failing !== undefined && hasTrait(failing.reason, 'stallsBootstrap')) return { ...failing, status: 'True' };
   // A rejected expansion is retried, so the rule that asks for space is not reached.
@@ -214,6 +219,9 @@ const stalled = (state: State): ConditionValue => {
     ({ report }) => hasTrait(report.reason, 'dataRefused') || (phase === 'QuorumLost' && report.phase === 'Failed'),
   );
   if (stuck !== undefined) return { ...summarizeProblems([stuck], stuck.report.reason), status: 'True' };
+  // The operator waits for the members to return, but the recovery that it offers needs the user's confirmation.
+  if (phase === 'QuorumLost' && step.do === 'Wait' && step.details?.recoveryOptions !== undefined)
+    return { ...step, status: 'True' };
   if (membershipChange?.reason === 'TakeoverConsent') return { ...membershipChange, status: 'True' };
   // A single member cannot be replaced until replicas is increased. The cluster is healthy, so no other condition
   // reports this.

@@ -25,6 +25,7 @@ import { buildLossStatus } from './loss.ts';
 import { placementCondition } from './placement.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
+import { settingsRecords } from './served-settings.ts';
 import { pickDetails, pickEssentials, pickStepFields, type ReportedFields } from './status-fields.ts';
 import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
 
@@ -82,6 +83,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     learners: listMemberNames(s, true) ?? before.learners,
     previousVolumes: previousVolumeNames(s, step),
     takingOver: currentRecord(s),
+    ...settingsRecords(s),
     loss,
     survivors,
     snapshots,

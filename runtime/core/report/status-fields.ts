@@ -55,8 +55,10 @@ const FIELDS = {
   leader: DETAIL,
   learners: DETAIL,
   members: DETAIL,
+  servedSettings: DETAIL,
   smallestVolumeSize: DETAIL,
   takingOver: DETAIL,
+  trial: DETAIL,
   version: DETAIL,
   voters: DETAIL,
 

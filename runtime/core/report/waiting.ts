@@ -20,6 +20,7 @@ import {
 } from '../takeover/state/old-members.ts';
 import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
+import { failedChange } from './failed-settings.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
 import { type Cause, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
@@ -209,6 +210,8 @@ const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membership
   if (wait?.reason === 'DefragWaiting' && activeAlarms(s).length > 0) return wait;
   if (wait !== undefined && about === 'Certificates' && !isReconciled) return wait;
   if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
+  const failed = phase === 'QuorumLost' ? undefined : failedChange(s);
+  if (failed !== undefined) return failed;
   if (problem !== undefined && !(phase === 'QuorumLost' && hasTrait(problem.report.reason, 'memberUnreachable'))) {
     return summarizeProblems(problems, problem.report.reason);
   }
@@ -264,6 +267,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&
+    s.change?.failure === undefined &&
     moveProgress(input) === undefined &&
     volumesToReplace(s).length === 0 &&
     takeoverProgress(input) === undefined &&

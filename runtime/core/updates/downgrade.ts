@@ -30,7 +30,7 @@ export const downgrade: Rule<Listed> = {
     }
     // The status now reports that the data is migrated, upon which the composition functions give the members the lower
     // version.
-    return s.occupied.some(({ member }) => compareMinors(member.spec.version, wanted) <= 0)
+    return s.observed.members.some(({ spec }) => compareMinors(spec.version, wanted) <= 0)
       ? undefined
       : wait(
           'Downgrading',

@@ -5,6 +5,7 @@ import { compareMinors, compareVersions, validateVersionChange } from '../../../
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
@@ -123,10 +124,17 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
       compareMinors(pod.etcd.value.storageVersion, pod.etcd.value.version) < 0,
   );
 
+/** Whether etcd runs with settings that were given up, and has never responded with them. */
+const hangsWithFailedSettings = ({ change }: ClusterState, pod: ObservedPod): boolean =>
+  change?.failure?.reason === 'NotAnswering' &&
+  pod.restartHash === change.wanted.restartHash &&
+  !pod.ready &&
+  !pod.etcd.known &&
+  pod.verifiedContainer === undefined;
+
 /**
- * Deletes outdated Pods whose container is not running, so that they are recreated immediately. If a bad image or
- * option has stalled a rollout, the next spec change then repairs the member. A member that is running but unresponsive
- * is left alone, because the others may need its vote.
+ * Deletes outdated Pods whose container is not running, so that they are recreated immediately. Any other member that
+ * is unresponsive is left alone, because the others may need its vote.
  */
 export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
@@ -135,14 +143,16 @@ export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => 
     (isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(slot.pod.container))) &&
     !slot.volatile &&
     !slot.memory &&
-    slot.pod.container.state !== 'running' &&
+    (slot.pod.container.state !== 'running' || hangsWithFailedSettings(s, slot.pod)) &&
     slot.volume?.deleting !== true
       ? [{ name: slot.pod.name, uid: slot.pod.uid }]
       : [],
   );
-  return pods.length === 0
-    ? undefined
-    : { do: 'DeletePods', reason: 'Restarting', why: 'the spec changed and etcd is not running in this Pod', pods };
+  const why =
+    s.change?.failure === undefined
+      ? 'the spec changed and etcd is not running in this Pod'
+      : 'the new settings have failed, so the member returns to the previous ones';
+  return pods.length === 0 ? undefined : { do: 'DeletePods', reason: 'Restarting', why, pods };
 };
 
 /**
@@ -167,10 +177,11 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
 export const mayNeedRollout = (s: ClusterState): boolean =>
   activeAlarms(s).length > 0 || s.occupied.some(needsRolloutToServe);
 
-/** Whether every member serves with its current settings, or the cluster is paused. */
+/** Whether every member serves with the settings in the spec, or the cluster is paused. */
 export const isRolloutOver = (s: ClusterState): boolean =>
   s.quorum?.spec.replicas === 0 ||
   (s.quorum?.status.operation === undefined &&
+    s.change?.failure === undefined &&
     s.occupied.every((slot) => slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot)));
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */

@@ -19,9 +19,10 @@ import {
   nextToRoll,
   rolloutRefusal,
 } from './rollout.ts';
+import { beforeRestart } from './trial.ts';
 import { volumeShortfall } from './volume-replacement.ts';
 
-/** If a spec change has stopped a member, the next change repairs it without waiting for the kubelet's back-off. */
+/** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
 export const remakeOutdatedPods: Rule<Bootstrapped> = { whileSuspended: 'skip', evaluate: deleteStoppedOutdatedPods };
 
 /** Writes labels and annotations in place. No Pod restarts, so this rule does not wait for unhealthy members. */
@@ -67,6 +68,8 @@ export const rollOut: Rule<Listed> = {
     if (cutOff !== undefined) {
       return wait('RollingOut', `${cutOff.member.name} does not follow the current leader yet`, STARTING_RECHECK_MS);
     }
+    const first = beforeRestart(s, slot);
+    if (first !== undefined) return first;
     // After a switch to in-memory storage, the next Pod would not mount the volume.
     if (!slot.volatile && !slot.memory) {
       const why =

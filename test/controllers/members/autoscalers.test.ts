@@ -41,16 +41,32 @@ describe('waiting for a new node', () => {
     await assertWaitsThenDegrades(harness);
   });
 
-  for (const [what, edit] of [
-    ['a scale-up', { replicas: 5 }],
-    ['a rollout', { resources: { requests: { memory: '64Gi' } } }],
+  it(
+    'is Progressing for five minutes in a scale-up',
+    withCluster({}, async (harness) => {
+      harness.kubelet.makeUnschedulable(ALL);
+      harness.edit({ replicas: 5 });
+      await assertWaitsThenDegrades(harness);
+    }),
+  );
+
+  for (const [where, minutes] of [
+    ['any node', 5],
+    ['its own node only', 1],
   ] as const) {
     it(
-      `is Progressing for five minutes in ${what}`,
+      `is Progressing for ${minutes} min in a rollout of a member whose volume is on ${where}, and then goes back`,
       withCluster({}, async (harness) => {
-        harness.kubelet.makeUnschedulable(ALL);
-        harness.edit(edit);
-        await assertWaitsThenDegrades(harness);
+        for (const volume of minutes === 5 ? harness.store.list(resources.persistentvolumes) : [])
+          harness.store.put(resources.persistentvolumes, { ...volume, spec: {} });
+        harness.kubelet.failPods(({ spec }) =>
+          spec?.containers[0]?.resources?.requests?.memory === '32Gi' ? { unschedulable: true } : undefined,
+        );
+        harness.edit({ resources: { requests: { memory: '32Gi' } } });
+        await harness.advance(minutes * MINUTE - 10_000);
+        assert.equal(reasons(harness), WAITING);
+        await harness.advance(30_000);
+        assert.equal(reasons(harness), 'RolloutFailed Settled');
       }),
     );
   }

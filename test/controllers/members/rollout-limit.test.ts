@@ -56,7 +56,7 @@ for (const [what, spec] of [
   });
 }
 
-test('a cluster whose member does not come back keeps its permit, also across a restart of the controller', async (t) => {
+test('a cluster whose change fails keeps its permit until the revert, also across a restart of the controller', async (t) => {
   const harness = await withOnePermit(t, { replicas: 1 });
   harness.kubelet.makeUnschedulable(/./);
   harness.edit(CHANGE);
@@ -65,6 +65,9 @@ test('a cluster whose member does not come back keeps its permit, also across a 
   await harness.advance(30_000);
   assert.ok(hasPermit(harness));
   harness.kubelet.makeUnschedulable(undefined);
+  await harness.advance(60_000);
+  assert.deepEqual([progress(harness), hasPermit(harness)], ['RolloutFailed', true]);
+  harness.edit({ options: null });
   await harness.settled();
   assert.ok(!hasPermit(harness));
 });

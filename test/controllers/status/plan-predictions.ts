@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import { LABELS } from '../../../api/names.ts';
+import { IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
 import type { Struct } from '../../../functions/composing/protocol.ts';
 import type { Installed, SimulatedStep } from '../../../kubectl/cluster/forecast.ts';
 import { simulate } from '../../../kubectl/simulate/simulate.ts';
@@ -68,7 +68,7 @@ const watchMembers = (harness: Harness): string[] => {
   harness.store.onChange(({ object, type }) => {
     const { name, labels = {}, deletionTimestamp } = object.metadata;
     const member = labels[LABELS.member] ?? '';
-    if (object.kind !== 'Pod') return;
+    if (object.kind !== 'Pod' || labels[LABELS.role] === IMAGE_CHECK_ROLE) return;
     if (type === 'ADDED') {
       events.push(`${known.has(name) ? 'start' : 'new'} ${member}`);
       known.add(name);

@@ -140,7 +140,7 @@ describe('an unplanned disruption', () => {
     harness.edit(moreResources);
     await harness.until(isDegraded, 'the cluster is Degraded', 330_000);
     harness.kubelet.makeUnschedulable(undefined);
-    harness.edit({ resources: {} });
+    harness.edit({ resources: null });
     await harness.settled();
     assert.equal(harness.quorum?.status?.phase, 'Running');
     harness.close();

@@ -108,7 +108,7 @@ describe('damaged data and exhausted resources', { skip, concurrency: true }, ()
   );
 
   variant(
-    'a member that runs out of memory is not replaced, because a new one would have the same limit',
+    'a member that runs out of memory with a lower limit is not replaced, but gets its previous limit back',
     inNamespace('memory-limit', async (ns, t) => {
       await ns.apply(etcdCluster('demo'));
       await ready(ns, 'demo');
@@ -116,24 +116,18 @@ describe('damaged data and exhausted resources', { skip, concurrency: true }, ()
       const limited = { limits: { memory: '10Mi' }, requests: { cpu: '20m', memory: '10Mi' } };
       const incarnations = (await volumesOf(ns, 'demo')).map(({ metadata }) => metadata.name).toSorted();
       await ns.apply(etcdCluster('demo', { resources: limited }));
-      const short = await condition(
+      const failed = await condition(
         () => getCluster(ns, 'demo'),
-        'Degraded',
-        { status: 'True', reason: 'OutOfMemory', pattern: /the current limit is 10Mi/ },
+        'Stalled',
+        {
+          status: 'True',
+          reason: 'RolloutFailed',
+          pattern: /spec.resources .* OutOfMemory.*the current limit is 10Mi/,
+        },
         { deadlineMs: 90_000 },
       );
-      t.diagnostic(`EtcdCluster: Degraded ${short.reason}: ${short.message}`);
-      // Wait for as many failed starts as would get a damaged volume replaced.
-      await eventually(
-        'the restart backoff has reached 40 s',
-        async () => {
-          const [status] = (await Promise.all(['demo-0', 'demo-1', 'demo-2'].map((name) => podOf(ns, name))))
-            .flatMap(({ status: of }) => of?.containerStatuses ?? [])
-            .filter(({ state }) => /^back-off (?:40|\dm)/.test(state?.waiting?.message ?? ''));
-          if (status === undefined) notYet('no container has backed off that long');
-        },
-        { deadlineMs: 150_000 },
-      );
+      t.diagnostic(`EtcdCluster: Stalled ${failed.reason}: ${failed.message}`);
+      await condition(() => getCluster(ns, 'demo'), 'Available', { reason: 'QuorumHealthy' }, { deadlineMs: 90_000 });
       assert.deepEqual(
         (await volumesOf(ns, 'demo')).map(({ metadata }) => metadata.name).toSorted(),
         incarnations,

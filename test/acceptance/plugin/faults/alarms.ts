@@ -17,6 +17,7 @@ const EXCEPTIONS: Readonly<Record<string, AlertCondition | 'none'>> = {
   // The controller replaces the member immediately, and it serves until then.
   'A volume is deleted': 'none',
   // All members are healthy, but the user has to decide.
+  'A change has failed': 'Stalled',
   'etcd lists an unknown member': 'Stalled',
   "Another operator's Pods or volumes have the cluster's label": 'Stalled',
   // A stopped controller writes no conditions; EtcdOperatorAbsent covers this case.

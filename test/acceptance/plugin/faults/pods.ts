@@ -5,7 +5,7 @@ import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
 import { toStderr } from '../../../../scripts/lib/progress.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { writer } from '../../../e2e/client.ts';
-import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
+import { edit, etcdCluster, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
 import { restrictedContainer } from '../../../e2e/namespace.ts';
 import { applyPolicy } from '../../../e2e/policy.ts';
 import { processOf, signalEtcd } from '../../../e2e/volume.ts';
@@ -21,23 +21,23 @@ import {
 } from './context.ts';
 import { swapInForeignData } from './data.ts';
 
-const afterEdit =
-  (spec: object, expected: RegExp): Fault =>
+/** A running cluster would return to its previous settings, so the fault is there from the start. */
+const createdWith =
+  (spec: Partial<EtcdClusterSpec>, expected: RegExp): Fault =>
   async ({ ns, expectExplanation: explains }) => {
-    await createCluster(ns);
-    await edit(ns, 'demo', spec);
+    await ns.apply(etcdCluster('demo', spec));
     await explains(expected);
   };
 
 type Operation = NonNullable<EtcdPolicy['spec']['patches']>[number]['operations'][number];
 
-/** Breaks the member Pods with a policy patch. Once the patch is removed, the cluster must become ready again. */
-const afterPatch =
+/** Breaks the Pods of a new cluster with a policy patch. Once the patch is removed, the cluster must become ready. */
+const withPatch =
   (operation: Operation, expected: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
   async ({ ns, t, expectExplanation: explains }) => {
-    await createCluster(ns, spec);
     await applyPolicy(ns, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
     t.after(() => ns.kubectl(['delete', 'etcdpolicy', ns.namespace]));
+    await ns.apply(etcdCluster('demo', spec));
     await explains(expected, { deadlineMs: 300_000 });
     await applyPolicy(ns, { existing: 'Change', patches: [] });
     await ready(ns, 'demo', TIMEOUT);
@@ -45,7 +45,7 @@ const afterPatch =
 
 export const podFaults: Faults = {
   'The Pod cannot be scheduled': async (context) => {
-    await afterEdit(
+    await createdWith(
       { resources: { requests: { memory: '900Gi' } } },
       /Insufficient\s+memory.*edit etcdcluster/s,
     )(context);
@@ -67,16 +67,18 @@ export const podFaults: Faults = {
     t.after(() => strace.kill('SIGKILL'));
     await explains(/NotAnswering.*slow fdatasync/s);
   },
-  'The image cannot be pulled': afterEdit(
-    { version: '3.6.99' },
-    new RegExp(`revert\\s+to\\s+the\\s+running\\s+version\\s+${VERSION}`),
-  ),
-  'The container cannot be created': afterPatch(
+  'A change has failed': async ({ ns, expectExplanation: explains }) => {
+    await createCluster(ns);
+    await edit(ns, 'demo', { version: '3.6.99' });
+    await explains(/RolloutFailed.*spec\.version.*edit etcdcluster.*kubectl etcd retry demo-\d/s);
+  },
+  'The image cannot be pulled': createdWith({ version: '3.6.99' }, /ImagePullFailed.*edit etcdcluster/s),
+  'The container cannot be created': withPatch(
     // The container runtime rejects a group without a user.
     { op: 'remove', path: '/spec/template/spec/securityContext/runAsUser' },
     /ContainerNotCreated.*FailedCreatePodSandBox/s,
   ),
-  'Another container of the Pod fails': afterPatch(
+  'Another container of the Pod fails': withPatch(
     {
       op: 'add',
       path: '/spec/template/spec/containers/-',
@@ -88,14 +90,14 @@ export const podFaults: Faults = {
       },
     },
     /OtherContainerFails.*"tuning".*kubectl etcd policy demo/s,
-    // The harder case: a rollout replaces memory-backed members, so the fault interrupts a membership change.
+    // The harder case: the correction has to replace memory-backed members, which cannot restart.
     { storage: inMemory },
   ),
-  'etcd rejects its configuration': afterEdit(
+  'etcd rejects its configuration': createdWith(
     { options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' } },
     /OptionsRefused.*edit etcdcluster/s,
   ),
-  'etcd runs out of memory': afterEdit(
+  'etcd runs out of memory': createdWith(
     { resources: { limits: { memory: '10Mi' }, requests: { memory: '10Mi' } } },
     /raise resources.limits.memory in the EtcdCluster:/,
   ),

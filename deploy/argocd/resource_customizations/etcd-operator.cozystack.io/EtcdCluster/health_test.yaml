@@ -68,6 +68,10 @@ tests:
       message: "demo-0 keeps its data in memory, and a restart would lose data or quorum: increase replicas to 3 first"
     inputPath: testdata/rollout-held.yaml
   - healthStatus:
+      status: Degraded
+      message: "the change of spec.version failed on demo-0 with ImagePullFailed, so the members keep their previous settings: node n1: not found"
+    inputPath: testdata/rollout-failed.yaml
+  - healthStatus:
       status: Progressing
       message: Crossplane is not updating this EtcdCluster
     inputPath: testdata/crossplane-down.yaml

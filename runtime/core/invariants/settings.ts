@@ -1,0 +1,27 @@
+/** The invariant that keeps a bad change of settings from stopping more than one member. */
+import { isVerifiedStart } from '../pods/member-predicates.ts';
+import { forSteps, type Invariant } from './invariant.ts';
+
+export const oneMemberTries: Invariant = {
+  name: 'at most one member starts with settings that have not served, unless the others were down without them',
+  check: forSteps({
+    BringUp: ({ quorum, change, occupied }, { placements }) => {
+      const { servedSettings, trial, operation, restoring } = quorum?.status ?? {};
+      if (change?.canReturn !== true || restoring !== undefined || operation?.kind === 'RecoverQuorum')
+        return undefined;
+      const wasDown = (name: string): boolean =>
+        trial?.members.some((one) => one.name === name && (one.was === 'Down' || one.was === 'Failing')) === true;
+      const candidates = occupied.filter(({ member }) => !wasDown(member.name));
+      const added = candidates.filter(
+        ({ member }) =>
+          member.restartHash !== servedSettings?.restartHash && placements.some((one) => one.member.uid === member.uid),
+      );
+      const starting = candidates.filter(
+        ({ pod, serving }) =>
+          pod?.deleting === false && pod.restartHash === change.wanted.restartHash && !serving && !isVerifiedStart(pod),
+      );
+      const names = [...added, ...starting].map(({ member }) => member.name);
+      return added.length > 0 && names.length > 1 ? `${names.join(', ')} would all start with new settings` : undefined;
+    },
+  }),
+};

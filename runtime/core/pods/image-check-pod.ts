@@ -1,0 +1,49 @@
+/** The Pod that pulls and starts a new etcd image on a member's node. */
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import { helperPod } from '../../../api/helper-pod.ts';
+import { helperResources } from '../../../api/helper-resources.ts';
+import { ANNOTATIONS, API_VERSION, CONTAINER, IMAGE_CHECK_ROLE, LABELS, withNameSuffix } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import type { ObservedMember } from '../cluster/observed.ts';
+import { etcdContainer } from '../cluster/settings.ts';
+
+export const imageCheckName = (member: string): string => withNameSuffix(member, `-${IMAGE_CHECK_ROLE}`);
+
+/**
+ * The Pod has the pull Secrets of the new settings, but neither their resources, which may not fit beside the member,
+ * nor the cluster's label, with which it would count against the members' anti-affinity.
+ */
+export const imageCheckPod = (
+  namespace: string,
+  { name, uid }: ObservedMember,
+  nodeName: string,
+  { spec: wanted, restartHash }: ObservedMember,
+): Pod => {
+  const { image, imagePullPolicy, securityContext } = etcdContainer(wanted) ?? {};
+  const { imagePullSecrets, serviceAccountName } = wanted.template.spec;
+  const { metadata, spec } = helperPod(wanted, {
+    // The controller watches only Pods that have the member label. Its empty value selects no member.
+    labels: { [LABELS.member]: '', [LABELS.role]: IMAGE_CHECK_ROLE },
+    annotations: { [ANNOTATIONS.restart]: restartHash },
+    spec: {
+      nodeName,
+      ...omitUndefined({ imagePullSecrets, serviceAccountName }),
+      terminationGracePeriodSeconds: 0,
+      containers: [
+        {
+          name: CONTAINER,
+          command: ['/usr/local/bin/etcd', '--version'],
+          resources: helperResources(wanted, 'etcdctl'),
+          ...omitUndefined({ image, imagePullPolicy, securityContext }),
+        },
+      ],
+    },
+  });
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'EtcdMember', name, uid }];
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: imageCheckName(name), namespace, ownerReferences, ...metadata },
+    spec,
+  };
+};

@@ -1,0 +1,61 @@
+/** Reports settings with which members cannot run, which only the user can correct. */
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
+import { etcdContainer, hasSettingsOf, otherContainers, type SettingsChange } from '../cluster/settings.ts';
+import type { ClusterState } from '../cluster/state.ts';
+import { isOutdated } from '../pods/outdated.ts';
+import { settingsFailure } from '../pods/settings-failure.ts';
+import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
+
+const POD_FIELDS = [
+  'affinity',
+  'imagePullSecrets',
+  'nodeSelector',
+  'priorityClassName',
+  'tolerations',
+  'topologySpreadConstraints',
+] as const;
+
+/** A member's settings by the fields of the EtcdCluster from which they come. */
+const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
+  'spec.version': spec.version,
+  'spec.image': etcdContainer(spec)?.image?.replace(`:v${spec.version}`, ''),
+  'spec.resources': etcdContainer(spec)?.resources,
+  ...Object.fromEntries(Object.entries(spec.options ?? {}).map(([name, value]) => [`spec.options.${name}`, value])),
+  ...Object.fromEntries(POD_FIELDS.map((name) => [`spec.${name}`, spec.template.spec[name]])),
+  'spec.tls': spec.tls,
+  'spec.auth.jwt': spec.jwt,
+  'the containers that a policy or Composition adds': otherContainers(spec),
+});
+
+const changedFields = ({ previous, wanted }: SettingsChange): string => {
+  const [from, to] = [byField(previous.spec), byField(wanted.spec)];
+  const fields = Object.keys({ ...from, ...to }).filter((field) => !equalJson(from[field], to[field]));
+  return fields.length === 0 ? 'the Pod template' : fields.join(', ');
+};
+
+/** The change that was given up. */
+export const failedChange = ({ change }: ClusterState): Cause | undefined => {
+  if (change?.failure === undefined) return undefined;
+  const { member, reason, message } = change.failure;
+  return {
+    reason: 'RolloutFailed',
+    message: `the change of ${changedFields(change)} failed on ${member} with ${reason}, so the members keep their previous settings: ${message}`,
+    details: { members: [member] },
+  };
+};
+
+/** The members that cannot run with their settings and have no others to return to. */
+export const failingMembers = ({ s, problems }: StatusInput): Cause | undefined => {
+  const before = s.quorum?.status.conditions?.find(({ type, status }) => type === 'Stalled' && status === 'True');
+  const failing = problems.filter(({ name, report }) => {
+    const slot = s.occupied.find(({ member }) => member.name === name);
+    const isAboutToChange =
+      slot !== undefined && (isOutdated(slot) || (s.change !== undefined && !hasSettingsOf(slot, s.change.wanted)));
+    const failure = slot === undefined || isAboutToChange ? undefined : settingsFailure(s, slot);
+    // A crash-looping container runs for a moment now and then, which must not reset the condition.
+    return failure?.reason === report.reason && (failure.isLasting || before?.reason === failure.reason);
+  });
+  const [first] = failing;
+  return first && summarizeProblems(failing, first.report.reason);
+};

@@ -1,0 +1,317 @@
+/** A change with which members cannot run stops at most one of them, and only until the operator has undone it. */
+import assert from 'node:assert/strict';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
+import { findCondition } from '../../../functions/composing/conditions.ts';
+import { POLICY_CRD } from '../../../functions/policy/pipeline.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { BAD_COMMITS, type BadCommit, losesPod, NOT_ETCD } from '../../bad-commits.ts';
+import { createCa } from '../../e2e/own-secrets.ts';
+import { StatusError } from '../../fakes/fake-kube-store.ts';
+import type { PodFailure } from '../../fakes/fake-kubelet.ts';
+import type { Cases } from '../../in-worker.ts';
+import { assertCanary, withCluster } from '../canary.ts';
+import { CLUSTER, type Harness } from '../harness.ts';
+import { fullTls, putCertificates, reissueCertificates } from '../security/tls-secrets.ts';
+
+const IN_MEMORY = { storage: { medium: 'Memory', size: '256Mi' } };
+const LOW_LIMIT = { resources: { limits: { memory: '8Mi' } } };
+const OUT_OF_MEMORY = { exit: { exitCode: 137, reason: 'OOMKilled', terminationMessage: '' } };
+const UNPULLABLE = { waiting: { reason: 'ImagePullBackOff', message: 'not found' } };
+const CRDS = {
+  group: 'apiextensions.k8s.io',
+  version: 'v1',
+  plural: 'customresourcedefinitions',
+  kind: 'CustomResourceDefinition',
+  namespaced: false,
+};
+
+const limitOf = ({ spec }: Pod) => spec?.containers[0]?.resources?.limits?.memory;
+
+/** What the real components do to a Pod with one of the mistakes. */
+const failureOf = (pod: Pod): PodFailure | undefined => {
+  const [etcd, sidecar] = pod.spec?.containers ?? [];
+  const { cpu, memory } = etcd?.resources?.requests ?? {};
+  if (/\.99$|\.invalid\//.test(etcd?.image ?? '')) return UNPULLABLE;
+  if (etcd?.image?.startsWith(NOT_ETCD))
+    return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: 'no etcd' } };
+  if (cpu === '50' || memory === '900Gi' || pod.spec?.nodeSelector !== undefined) return { unschedulable: true };
+  if (['8Mi', '264Mi'].includes(limitOf(pod) ?? '')) return OUT_OF_MEMORY;
+  if (pod.metadata?.annotations?.[ANNOTATIONS.config]?.includes('9999999999999h'))
+    return { exit: { exitCode: 1, terminationMessage: '{"level":"warn","msg":"failed to verify flags"}' } };
+  return sidecar && { sidecar: true };
+};
+
+const isImageCheck = ({ metadata }: Pod) => metadata?.labels?.[LABELS.role] === IMAGE_CHECK_ROLE;
+const memberPods = ({ pods }: Harness) => pods.filter((pod) => !isImageCheck(pod));
+const uids = (harness: Harness) => memberPods(harness).map(({ metadata }) => metadata.uid);
+const conditionOf = ({ etcdCluster }: Harness, type: Parameters<typeof findCondition>[1]) => findCondition(etcdCluster, type);
+
+const prepare = (harness: Harness) => {
+  harness.store.put(CRDS, POLICY_CRD);
+  harness.kubelet.failPods(failureOf);
+};
+
+const patchMembers = (harness: Harness, operations: readonly object[]) => {
+  const patches = operations.length === 0 ? [] : [{ target: 'EtcdMember', operations }];
+  harness.store.put(resources.etcdpolicies, {
+    metadata: { name: 'bad' },
+    spec: { mode: 'Enforce', existing: 'Change', patches },
+  } as never);
+  // The harness does not run the controller that admits clusters to a policy's wave.
+  harness.change(resources.etcdquorums, CLUSTER, ({ metadata }) => {
+    metadata.annotations = { ...metadata.annotations, [ANNOTATIONS.policyWaves]: 'bad=Healthy' };
+  });
+};
+
+const commit = (harness: Harness, { change }: BadCommit) =>
+  'spec' in change ? harness.edit(change.spec) : patchMembers(harness, [change.patch]);
+
+const revert = (harness: Harness, { change }: BadCommit) => {
+  if ('patch' in change) return patchMembers(harness, []);
+  harness.edit({ ...Object.fromEntries(Object.keys(change.spec).map((key) => [key, null])), version: '3.6.16' });
+};
+
+/** Records a violation whenever two members have a mistake at the same time. */
+const watchSpread = (harness: Harness) =>
+  harness.store.onChange(() => {
+    const affected = memberPods(harness).filter((pod) => !pod.metadata.deletionTimestamp && failureOf(pod));
+    if (affected.length > 1)
+      harness.violations.push(`${affected.map(({ metadata }) => metadata.name)} have the mistake`);
+  });
+
+const deleteHealthyPod = (harness: Harness) => {
+  const pod = memberPods(harness).find((one) => failureOf(one) === undefined && !one.metadata.deletionTimestamp);
+  if (pod !== undefined) harness.remove(resources.pods, pod.metadata.name);
+};
+
+const isWhole = (harness: Harness) =>
+  harness.quorum?.status?.members === `${harness.size}/${harness.size}` &&
+  harness.quorum.status.operation === undefined &&
+  memberPods(harness).length === harness.size &&
+  memberPods(harness).every((pod) => failureOf(pod) === undefined && pod.status?.containerStatuses?.[0]?.ready);
+
+const untilStalled = (harness: Harness, limitMs?: number) =>
+  harness.until((now) => conditionOf(now, 'Stalled')?.status === 'True' && isWhole(now), 'all serve again', limitMs);
+
+const survives = (bad: BadCommit, replicas: number, inMemory: boolean, isPodLost: boolean) =>
+  withCluster(
+    { replicas, ...(inMemory ? IN_MEMORY : {}) },
+    async (harness) => {
+      const before = uids(harness);
+      watchSpread(harness);
+      commit(harness, bad);
+      await harness.advance(10_000);
+      if (isPodLost) deleteHealthyPod(harness);
+      await untilStalled(harness, bad.found === 'placement' && inMemory ? 420_000 : 180_000);
+      const { reason, message = '' } = conditionOf(harness, 'Stalled') ?? {};
+      if (reason === 'RolloutFailed') {
+        assert.ok(message.includes(bad.field) && bad.causes.some((cause) => message.includes(cause)), message);
+        assert.ok(harness.events.some((event) => event.reason === reason && event.type === 'Warning'));
+      } else assert.equal(reason, inMemory && replicas === 1 ? 'RolloutHeld' : 'Unschedulable');
+      assert.equal(conditionOf(harness, 'Ready')?.status, 'False');
+      assert.equal(harness.etcdCluster?.status?.observedGeneration, harness.etcdCluster?.metadata.generation);
+      if (bad.found === 'image' && !isPodLost) assert.deepEqual(uids(harness), before, 'no member stopped');
+
+      const restored = uids(harness);
+      await harness.advance(60_000);
+      revert(harness, bad);
+      await harness.settled();
+      assert.deepEqual(uids(harness), restored, 'the change is tried once, and its revert restarts nobody');
+      assert.deepEqual([harness.pods.filter(isImageCheck), harness.quorum?.status?.trial], [[], undefined]);
+      await assertCanary(harness);
+    },
+    prepare,
+  );
+
+const matrix = BAD_COMMITS.flatMap((bad, i) =>
+  [3, 1].flatMap((replicas) =>
+    [false, true].map((inMemory) => {
+      const isPodLost = losesPod(i, replicas, inMemory);
+      const where = `${replicas} ${inMemory ? 'in memory' : 'on volumes'}${isPodLost ? ', while a Pod is lost' : ''}`;
+      return [`survives ${bad.name} with ${where}`, survives(bad, replicas, inMemory, isPodLost)] as const;
+    }),
+  ),
+);
+
+const limits = (memory: string) => ({ resources: { limits: { memory } } });
+const hasLimit = (harness: Harness, memory: string) => harness.pods.every((pod) => limitOf(pod) === memory);
+const untilTried = (harness: Harness) =>
+  harness.until((now) => memberPods(now).some(failureOf), 'a member has the new settings');
+
+const rotatesDespite = (change: Record<string, unknown>, prepareMore?: (harness: Harness) => void) =>
+  withCluster(
+    { tls: fullTls },
+    async (harness) => {
+      watchSpread(harness);
+      prepareMore?.(harness);
+      reissueCertificates(harness, createCa('clients-next'), createCa('peers-next'));
+      await harness.until(({ quorum }) => quorum?.status?.caChange?.phase === 'TrustingBoth', 'the rotation has begun');
+      harness.edit(change);
+      await harness.until(({ quorum }) => quorum?.status?.caChange === undefined, 'the rotation is complete');
+      await untilStalled(harness);
+      await assertCanary(harness);
+    },
+    (harness) => [prepare, putCertificates].forEach((one) => void one(harness)),
+  );
+
+const rejectPods = (harness: Harness, isRejected: (pod: Pod) => boolean) =>
+  harness.store.setAdmission((object) => {
+    if (object.kind === 'Pod' && isRejected(object as never)) throw new StatusError(403, 'Forbidden', 'not allowed');
+  });
+
+const test = (spec: Record<string, unknown>, body: (harness: Harness) => Promise<void>) =>
+  withCluster(spec, body, prepare);
+
+const others = {
+  'finishes a CA rotation despite a missing tag': rotatesDespite({ version: '3.6.99' }),
+  'finishes a CA rotation despite a limit that is too low': rotatesDespite(LOW_LIMIT),
+  'finishes a CA rotation despite a Pod that is not admitted': rotatesDespite(limits('9Gi'), (harness) =>
+    rejectPods(harness, (pod) => limitOf(pod) === '9Gi'),
+  ),
+
+  'undoes the change and recreates other Pods without it while Crossplane is down': test({}, async (harness) => {
+    watchSpread(harness);
+    harness.edit({ options: { autoCompactionRetention: '9999999999999h' } });
+    await untilTried(harness);
+    harness.crossplane.stop();
+    harness.crash();
+    for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
+    await harness.until((now) => now.quorum?.status?.trial?.failure !== undefined && isWhole(now), 'all serve again');
+    harness.crossplane.start();
+    await untilStalled(harness);
+  }),
+
+  'resumes a paused cluster with the previous settings': test({}, async (harness) => {
+    watchSpread(harness);
+    harness.edit({ replicas: 0 });
+    await harness.until(({ pods }) => pods.length === 0, 'the cluster is paused');
+    harness.edit({ replicas: 3, version: '3.6.99' });
+    await untilStalled(harness, 60_000);
+  }),
+
+  'adds members with the previous settings once a learner has failed': test({ replicas: 1 }, async (harness) => {
+    watchSpread(harness);
+    harness.edit({ replicas: 3, version: '3.6.99' });
+    await untilStalled(harness, 120_000);
+  }),
+
+  'takes the members that were updated back if the change fails on a later one': test({}, async (harness) => {
+    const last = harness.podOf(harness.leader()).metadata.name;
+    harness.kubelet.failPods((pod) => (pod.metadata.name === last && limitOf(pod) ? OUT_OF_MEMORY : undefined));
+    harness.edit(limits('1Gi'));
+    await harness.until(
+      (now) => isWhole(now) && conditionOf(now, 'Stalled')?.status === 'True' && !now.pods.some(limitOf),
+      'all are back',
+    );
+  }),
+
+  'watches the first member with a lower limit, and gives up after one kill': test({}, async (harness) => {
+    harness.edit(limits('40Mi'));
+    await harness.advance(25_000);
+    const [first, second] = harness.pods.filter(limitOf);
+    assert.deepEqual([first !== undefined, second], [true, undefined]);
+    harness.kubelet.kill(first?.metadata.name ?? '', OUT_OF_MEMORY.exit);
+    await harness.until((now) => isWhole(now) && !now.pods.some(limitOf), 'the member is back', 60_000);
+    assert.match(conditionOf(harness, 'Stalled')?.message ?? '', /spec.resources .* OutOfMemory/);
+  }),
+
+  'keeps a higher minor version that may have migrated the data': test({ replicas: 1 }, async (harness) => {
+    harness.edit({ version: '3.7.3', ...LOW_LIMIT });
+    await harness.until((now) => conditionOf(now, 'Stalled')?.reason === 'OutOfMemory', 'the failure is reported');
+    await harness.advance(120_000);
+    assert.match(harness.podOf(0).spec?.containers[0]?.image ?? '', /v3.7.3$/);
+    harness.edit(limits('1Gi'));
+    await harness.settled();
+  }),
+
+  'returns from a higher minor version while the others run the lower one': test({}, async (harness) => {
+    harness.edit({ version: '3.7.3', ...LOW_LIMIT });
+    await untilStalled(harness, 120_000);
+    assert.equal(harness.quorum?.status?.version, '3.6.16');
+  }),
+
+  'starts the rollout by itself once the image can be pulled': test({}, async (harness) => {
+    harness.edit({ version: '3.6.99' });
+    await untilStalled(harness);
+    harness.kubelet.failPods(undefined);
+    await harness.until(({ quorum }) => quorum?.status?.version === '3.6.99', 'all members are updated');
+    await harness.settled();
+    assert.equal(harness.quorum?.status?.servedSettings?.version, '3.6.99');
+  }),
+
+  'tries a failed change again on request': test({}, async (harness) => {
+    harness.edit(LOW_LIMIT);
+    await untilStalled(harness);
+    harness.kubelet.failPods(undefined);
+    await harness.advance(600_000);
+    assert.ok(!harness.pods.some(limitOf));
+    harness.change(resources.etcdmembers, 'demo-0', ({ metadata }) => {
+      metadata.annotations = { ...metadata.annotations, [ANNOTATIONS.retry]: '' };
+    });
+    await harness.until((now) => now.pods.length === 3 && hasLimit(now, '8Mi'), 'all members are updated');
+    await harness.settled();
+  }),
+
+  'upgrades without the image check if the namespace rejects its Pods': test({}, async (harness) => {
+    rejectPods(harness, isImageCheck);
+    harness.edit({ version: '3.6.17' });
+    await harness.until(({ quorum }) => quorum?.status?.version === '3.6.17', 'all members are updated', 60_000);
+    await harness.settled();
+  }),
+
+  'offers no recovery for members that lack memory, and gives them all the edit that repairs them': test(
+    limits('100Mi'),
+    async (harness) => {
+      harness.kubelet.failPods((pod) => (['100Mi', '200Mi'].includes(limitOf(pod) ?? '') ? OUT_OF_MEMORY : undefined));
+      for (const { metadata } of harness.pods.slice(1)) harness.kubelet.kill(metadata.name, OUT_OF_MEMORY.exit);
+      await harness.advance(300_000);
+      assert.equal(conditionOf(harness, 'Stalled')?.reason, 'OutOfMemory');
+      assert.match(conditionOf(harness, 'Available')?.message ?? '', /no recovery is needed/);
+
+      harness.edit(limits('200Mi'));
+      await harness.advance(300_000);
+      const down = () => harness.pods.slice(1).map(limitOf);
+      assert.deepEqual(down(), ['200Mi', '200Mi'], 'they do not return to a limit that failed too');
+      harness.edit(limits('1Gi'));
+      await harness.advance(10_000);
+      assert.deepEqual(down(), ['1Gi', '1Gi']);
+      await harness.settled();
+      assert.ok(hasLimit(harness, '1Gi'));
+    },
+  ),
+
+  'updates both members of a cluster of two, which has no quorum while either restarts': test(
+    { replicas: 2 },
+    async (harness) => {
+      harness.edit(limits('1Gi'));
+      await harness.until((now) => now.pods.length === 2 && hasLimit(now, '1Gi'), 'both are updated', 90_000);
+      await harness.settled();
+    },
+  ),
+
+  'gives in-memory members a higher quota during an alarm, when no stand-in can join': test(
+    { ...IN_MEMORY, version: '3.5.35', options: { quotaBackendBytes: 1 } },
+    async (harness) => {
+      harness.etcd.raiseAlarm(harness.member(0).status?.memberID ?? '', 'NOSPACE');
+      await harness.advance(60_000);
+      const config = /quota-backend-bytes: 2$/m;
+      harness.edit({ options: { quotaBackendBytes: 2 } });
+      const isUpdated = ({ metadata }: Pod) => config.test(metadata?.annotations?.[ANNOTATIONS.config] ?? '');
+      await harness.until((now) => isWhole(now) && now.pods.every(isUpdated), 'all are updated', 120_000);
+      assert.equal(harness.changes.filter((change) => change.startsWith('ReplaceMember')).length, 3);
+    },
+  ),
+
+  'replaces an in-memory member that the edit repairs': test({ ...IN_MEMORY, ...limits('100Mi') }, async (harness) => {
+    const { name } = harness.podOf(1).metadata;
+    harness.kubelet.failPods((pod) => (pod.metadata.name === name ? OUT_OF_MEMORY : undefined));
+    harness.kubelet.kill(name, OUT_OF_MEMORY.exit);
+    await harness.until((now) => conditionOf(now, 'Stalled')?.reason === 'OutOfMemory', 'the failure is reported');
+    harness.edit(limits('768Mi'));
+    await harness.settled();
+    assert.ok(hasLimit(harness, '1Gi'));
+  }),
+};
+
+export const cases: Cases = new Map([...matrix, ...Object.entries(others)]);
