@@ -45,7 +45,8 @@ const failureOf = (pod: Pod): PodFailure | undefined => {
 const isImageCheck = ({ metadata }: Pod) => metadata?.labels?.[LABELS.role] === IMAGE_CHECK_ROLE;
 const memberPods = ({ pods }: Harness) => pods.filter((pod) => !isImageCheck(pod));
 const uids = (harness: Harness) => memberPods(harness).map(({ metadata }) => metadata.uid);
-const conditionOf = ({ etcdCluster }: Harness, type: Parameters<typeof findCondition>[1]) => findCondition(etcdCluster, type);
+const conditionOf = ({ etcdCluster }: Harness, type: Parameters<typeof findCondition>[1]) =>
+  findCondition(etcdCluster, type);
 
 const prepare = (harness: Harness) => {
   harness.store.put(CRDS, POLICY_CRD);
