@@ -5,6 +5,7 @@ import { addressOf } from '../../api/backup/stores.ts';
 import type { EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { parseAgeMs } from '../../api/util/age.ts';
 import { equalJson } from '../../api/util/equal-json.ts';
+import { canBlockWrites } from '../../runtime/core/cluster/alarms.ts';
 
 type Backup = Pick<EtcdSnapshotScheduleSpec, 'destination' | 'continuous'> | undefined;
 
@@ -16,8 +17,11 @@ const address = (backup: Backup): unknown => {
 
 export const isSameAddress = (a: Backup, b: Backup): boolean => equalJson(address(a), address(b));
 
-export const CLOSES_ARCHIVE =
-  'before the members stop, writes are blocked until the archive is closed with its final revision, for up to a minute';
+/** What happens to the archive when all members of a cluster with this etcd version stop. */
+export const stopRemark = (version: string | undefined): string =>
+  canBlockWrites(version)
+    ? 'before the members stop, writes are blocked until the archive is closed with its final revision, for up to a minute'
+    : 'the archive stays open and may lack the last writes, because writes cannot be blocked safely before etcd 3.6';
 
 export const archiveRemarks = (current: Backup, desired: Backup): string[] => {
   const [before, after] = [current?.continuous, desired?.continuous];

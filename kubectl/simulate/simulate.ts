@@ -25,7 +25,7 @@ import type { Successors } from '../../runtime/core/successors.ts';
 import type { Installed, Simulated, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { applyMembershipChange, applyStep } from './apply-step.ts';
-import { archiveRemarks, CLOSES_ARCHIVE } from './archive.ts';
+import { archiveRemarks, stopRemark } from './archive.ts';
 import {
   copyCluster,
   type Hashes,
@@ -231,7 +231,7 @@ export const simulate = (
   const remarks = [
     ...changes(SCHEDULE_KEY),
     ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
-    ...(closes ? [CLOSES_ARCHIVE] : []),
+    ...(closes ? [stopRemark(live.quorum.status?.version)] : []),
   ];
   return { ...omitUndefined({ refusal }), ...run, remarks, objects: diffObjects(before.objects, first.objects) };
 };

@@ -52,6 +52,18 @@ describe('retrying a member', () => {
     assert.equal(retried(memberWith('ForeignData'), true, undefined, [pod]).stage, 'Running');
   });
 
+  it('tries a failed change again through any member that serves', () => {
+    const serving = {
+      metadata: { name: 'demo-1' },
+      status: { phase: 'Running', conditions: [condition('Ready', 'True', 'Serving')] },
+    } as unknown as EtcdMember;
+    const failed = condition('Stalled', 'True', 'RolloutFailed', 'the change of spec.version failed on demo-0');
+    const { stage, says } = retried(serving, false, failed);
+    assert.equal(stage, 'Ready');
+    assert.match(says, /will try the change once more.*spec\.version/);
+    assert.equal(retried(serving).stage, 'Refused');
+  });
+
   it('fails if the operator stops the Pod again', () => {
     assert.equal(retried(memberWith('ForeignData'), true).stage, 'Failed');
   });

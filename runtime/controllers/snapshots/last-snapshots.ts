@@ -4,7 +4,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { isolatesAlarms } from '../../core/cluster/alarms.ts';
+import { canBlockWrites } from '../../core/cluster/alarms.ts';
 import { isArchiving } from '../../core/histories/closing.ts';
 import {
   type LastSnapshotObserved,
@@ -55,7 +55,7 @@ const observeOpenArchive = (
   const requested = quorum?.metadata.annotations?.[ANNOTATIONS.closeArchive];
   return {
     uri: status.uri,
-    canBlockWrites: quorum?.status?.version?.split('-').every(isolatesAlarms) === true,
+    canBlockWrites: canBlockWrites(quorum?.status?.version),
     closeRequestedAt: requested === undefined ? undefined : Date.parse(requested),
   };
 };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { findViolation } from '../invariants.ts';
+import { clearSpaceAlarm } from '../repair/space.ts';
 import { activeAlarms, compareHashes, hasHeadroom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
 import type { ObservedMember } from './observed.ts';
 import { type ClusterState, classify } from './state.ts';
@@ -25,6 +26,18 @@ const clusterState = (lines: string, ...more: readonly [string, string, string])
     ),
   );
 
+/** The same state, in which every member's status has these fields. */
+const answering = (s: ClusterState, fields: object): ClusterState => {
+  const changed = (member: ObservedMember): ObservedMember => ({
+    ...member,
+    pods: member.pods.map((pod) => ({
+      ...pod,
+      etcd: pod.etcd.known ? { known: true, value: { ...pod.etcd.value, ...fields } } : pod.etcd,
+    })),
+  });
+  return classify({ ...s.observed, members: s.observed.members.map(changed) });
+};
+
 describe('alarms', () => {
   it('are parsed from the member status regardless of spacing, with hexadecimal member IDs', () => {
     const s = clusterState('', '', '', '');
@@ -35,14 +48,7 @@ describe('alarms', () => {
       'etcdserver: no leader',
       'memberID:7 alarm:NEWER ',
     ];
-    const withErrors = (member: ObservedMember): ObservedMember => ({
-      ...member,
-      pods: member.pods.map((pod) => ({
-        ...pod,
-        etcd: pod.etcd.known ? { known: true, value: { ...pod.etcd.value, errors } } : pod.etcd,
-      })),
-    });
-    assert.deepEqual(activeAlarms(classify({ ...s.observed, members: s.observed.members.map(withErrors) })), [
+    assert.deepEqual(activeAlarms(answering(s, { errors })), [
       { memberId: '91bc3c398fb3c146', alarm: 'NOSPACE' },
       { memberId: 'a1', alarm: 'CORRUPT' },
       { memberId: '0', alarm: 'CORRUPT' },
@@ -52,6 +58,15 @@ describe('alarms', () => {
   it('are ignored if they come from the data of another cluster', () => {
     const s = clusterState('alarm CORRUPT a1', '', '', '');
     assert.deepEqual(activeAlarms({ ...s, clusterID: 'another' }), []);
+  });
+
+  it('NOSPACE stays while etcd 3.5 also has a CORRUPT alarm, because clearing it would allow writes', () => {
+    const room = ' | space 4/3/16';
+    const stepOn = (version: string) => {
+      const s = answering(clusterState('alarm CORRUPT b1\nalarm NOSPACE b1', room, room, room), { version });
+      return clearSpaceAlarm.evaluate(s as Parameters<typeof clearSpaceAlarm.evaluate>[0])?.do;
+    };
+    assert.deepEqual([stepOn('3.5.35'), stepOn('3.6.16')], [undefined, 'Disarm']);
   });
 });
 

@@ -58,7 +58,11 @@ export const activeAlarms = (s: ClusterState): readonly EtcdAlarm[] => {
  */
 export const isolatesAlarms = (version: string): boolean => compareMinors(version, '3.6.0') >= 0;
 
-/** Whether that holds for every member. One that does not respond may still run its recorded version. */
+/** `version` is an EtcdQuorum's status.version, which is a range during an upgrade. */
+export const canBlockWrites = (version: string | undefined): boolean =>
+  version?.split('-').every(isolatesAlarms) === true;
+
+/** Whether every member isolates alarms. One that does not respond may still run its recorded version. */
 export const allIsolateAlarms = (s: ClusterState): boolean =>
   [
     ...s.occupied.map(({ pod, member }) =>

@@ -98,6 +98,19 @@ test(
         /scales down a StatefulSet/,
       ),
     );
+    await ns.kubectl(['create', 'role', 'status', '--verb=get,patch', '--resource=etcdquorums/status']);
+    await ns.kubectl(['create', 'rolebinding', 'status', '--role=status', `--serviceaccount=${ns.namespace}:tenant`]);
+    const served = JSON.stringify({
+      status: { servedSettings: { restartHash: 'x', version: '3.6.16', pod: privileged.spec } },
+    });
+    await eventually('writing a status is not enough to choose the settings of a new Pod', async () =>
+      assert.match(
+        await expectRejection(
+          tenant.kubectl(['patch', 'etcdquorum', 'demo', '--subresource=status', '--type=merge', '-p', served]),
+        ),
+        /servedSettings is a Pod template/,
+      ),
+    );
     await tenant.kubectl(['annotate', 'etcdmember', 'demo-0', 'note=mine']);
     assert.equal((await ready(ns, 'demo')).status?.members, '1/1');
 
