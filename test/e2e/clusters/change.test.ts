@@ -22,7 +22,7 @@ import {
   VERSION,
   volumesOf,
 } from '../etcd-cluster.ts';
-import { eventually, notYet, throughout } from '../eventually.ts';
+import { eventually, notYet } from '../eventually.ts';
 import { forecast, restartsIn } from '../forecast.ts';
 import { recordHistory } from '../history.ts';
 import { assertSingleCluster, fetchMemberList, leaderAndFollower, reachable, watchMembership } from '../identity.ts';
@@ -91,24 +91,22 @@ describe('a running cluster', () => {
       );
       await onSameCluster(
         here,
-        'stops a rollout at the first member if the image does not exist, keeps serving, and rolls back',
+        'is Stalled and restarts no member if the image does not exist, nor for the revert',
         async (t) => {
           const before = await assertSingleCluster(ns, 'demo', 3);
+          const uids = uidsOf(await podsOf(ns, 'demo'));
           await using writes = await writer(ns, 'demo');
           await ns.apply(etcdCluster('demo', { version: '3.6.99' }));
-          const { message } = await condition(() => getCluster(ns, 'demo'), 'Degraded', {
+          await condition(() => getCluster(ns, 'demo'), 'Stalled', {
             status: 'True',
-            reason: 'ImagePullFailed',
-            pattern: /3\.6\.99/,
-          });
-          t.diagnostic(`Degraded=True ImagePullFailed: ${message}`);
-          await throughout(5_000, async () => {
-            const open = await readyEndpointPods(ns, 'demo');
-            assert.ok(open.length >= 2, `ready endpoints: ${open.join(', ')}`);
+            reason: 'RolloutFailed',
+            pattern: /spec\.version.*ImagePullFailed.*3\.6\.99/,
           });
           assert.equal(conditionOf(await getCluster(ns, 'demo'), 'Available')?.status, 'True');
+          assert.equal((await readyEndpointPods(ns, 'demo')).length, 3);
           await ns.apply(etcdCluster('demo'));
           await ready(ns, 'demo', { deadlineMs: 120_000 });
+          assert.deepEqual(uidsOf(await podsOf(ns, 'demo')), uids);
           assert.deepEqual(await assertSingleCluster(ns, 'demo', 3), before);
           await assertNoOutage(writes, t);
         },
@@ -244,7 +242,8 @@ describe('a running cluster', () => {
       const to = async (version: string): Promise<void> => {
         const leader = (await getCluster(ns, 'demo')).status?.leader;
         const order: string[] = [];
-        await using _restarts = await recordHistory(ns.kube, allKinds.pods, ns, ({ type, object }) => {
+        const memberPods = { namespace: ns.namespace, labelSelector: clusterSelector('demo') };
+        await using _restarts = await recordHistory(ns.kube, allKinds.pods, memberPods, ({ type, object }) => {
           if (type === 'DELETED') order.push(object.metadata.labels?.[LABELS.member] ?? '?');
         });
         await using writes = await writer(ns, 'demo', 20);
