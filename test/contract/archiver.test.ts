@@ -3,13 +3,29 @@ import assert from 'node:assert/strict';
 import { cp, rename, rm } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { isBase } from '../../runtime/core/archive/layout.ts';
+import { firstRevision, isBase, lastRevision } from '../../runtime/core/archive/layout.ts';
 import { WRITE_BLOCK } from '../../runtime/ports/etcd.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { openArchiveLab } from './archive-lab.ts';
 import { eventually } from './eventually.ts';
 
 const version = versions.etcd;
+
+/** Copies the first member's volume, and returns a function that puts the copy back. */
+const copyVolume = async ({ first: member, bench }: Awaited<ReturnType<typeof openArchiveLab>>) => {
+  const whileStopped = async (work: () => Promise<void>): Promise<void> => {
+    await member.process.stop();
+    await work();
+    await member.restart();
+    await eventually(() => member.client.get('ready'));
+  };
+  await whileStopped(() => cp(member.dataDirectory, bench.path('copy'), { recursive: true }));
+  return () =>
+    whileStopped(async () => {
+      await rm(member.dataDirectory, { recursive: true });
+      await rename(bench.path('copy'), member.dataDirectory);
+    });
+};
 
 // Most of the time is spent waiting.
 describe('the archiver', { concurrency: 3 }, () => {
@@ -106,21 +122,12 @@ describe('the archiver', { concurrency: 3 }, () => {
   test('stops if the cluster was rolled back under the same ID', async () => {
     await using lab = await openArchiveLab({ version });
     const member = lab.first;
-    const whileStopped = async (work: () => Promise<void>): Promise<void> => {
-      await member.process.stop();
-      await work();
-      await member.restart();
-      await eventually(() => member.client.get('ready'));
-    };
-    await whileStopped(() => cp(member.dataDirectory, lab.bench.path('copy'), { recursive: true }));
+    const rollBack = await copyVolume(lab);
     const earlier = await lab.startArchiver();
     await earlier.reaches(1);
     await earlier.reaches(await member.client.put('a', 'original'));
     await earlier.stop();
-    await whileStopped(async () => {
-      await rm(member.dataDirectory, { recursive: true });
-      await rename(lab.bench.path('copy'), member.dataDirectory);
-    });
+    await rollBack();
     // This makes a base snapshot due.
     const settings = { keepForMs: 1_000 };
     let archiver = await lab.startArchiver(settings);
@@ -142,6 +149,38 @@ describe('the archiver', { concurrency: 3 }, () => {
     await using restored = await lab.restore({ latest: true, clusterID: lab.archive.clusterID });
     assert.equal(String((await restored.client.get('a'))?.value), 'original');
   });
+
+  for (const [log, keepForMs] of [
+    ['has had no write', 3_600_000],
+    ['has had no write for longer than it is kept', 1_000],
+  ] as const) {
+    test(`notices a rollback if the log ${log}`, async () => {
+      await using lab = await openArchiveLab({ version });
+      const { client } = lab.first;
+      const rollBack = await copyVolume(lab);
+      const head = await client.put('original', '1');
+      const earlier = await lab.startArchiver({ keepForMs });
+      await earlier.reaches(head);
+      if (keepForMs === 1_000) {
+        const { objects: first } = await lab.archive.list();
+        await eventually(async () => {
+          const { objects } = await lab.archive.list();
+          assert.ok(!objects.some(({ name }) => first.some((one) => one.name === name)));
+        }, 60_000);
+      }
+      await eventually(async () =>
+        assert.ok((await lab.archive.list()).objects.some((one) => firstRevision(one) < lastRevision(one))),
+      );
+      await earlier.stop('SIGTERM');
+      await rollBack();
+      await client.put('other', '1');
+      await client.put('other', '2');
+      const archiver = await lab.startArchiver();
+      await archiver.until(({ problems }) => problems.some(({ reason }) => reason === 'ArchiveDiverged'));
+      await using restored = await lab.restore({ latest: true, clusterID: lab.archive.clusterID });
+      assert.deepEqual([restored.fetched.revision, await restored.client.get('other')], [String(head), undefined]);
+    });
+  }
 
   test('closes the history once writes are blocked, and its successor reopens it', async () => {
     await using lab = await openArchiveLab({ version, size: 3 });

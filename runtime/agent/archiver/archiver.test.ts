@@ -5,6 +5,7 @@ import { rm, truncate } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { firstRevision, inLogOrder, lastRevision } from '../../core/archive/layout.ts';
+import { findMissing } from '../../core/archive/windows.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { at, keysAt, mark, openArchiveFixture, revisionRecord } from '../archive/archive.fixture.ts';
 import { listClusterIDs } from '../archive/archive-store.ts';
@@ -60,6 +61,29 @@ describe("the archiver's log", () => {
     await f.writer.upload();
     assert.equal(await f.contents(), 'base 1-1, segment 1-2, segment 1-3, segment 7-7');
     assert.deepEqual((await f.restore({ revision: '3' })).keys, keysAt(3));
+  });
+
+  test('includes the revision at which it starts once, unless that would close a gap', async () => {
+    await using f = await open();
+    for (const revision of [2, 7]) {
+      f.writer.startAt({ revision, time: at(f.setTime(revision)) });
+      await f.catalog.refresh();
+      f.writer.includeHead(revisionRecord(revision).events);
+      f.writer.includeHead(revisionRecord(revision).events);
+      while (f.writer.hasPending) await f.writer.upload();
+    }
+    assert.equal(await f.contents(), 'base 1-1, segment 2-2, segment 6-7, segment 7-7');
+    assert.deepEqual(findMissing(f.catalog.all), []);
+  });
+
+  test('refuses a restore if that revision is not the one in the base snapshot', async () => {
+    await using f = await open();
+    await f.addBase(7);
+    f.writer.startAt({ revision: 7, time: at(f.setTime(8)) });
+    f.writer.includeHead(revisionRecord(7, [{ key: 'other', value: 'v' }]).events);
+    f.writer.appendRevision(revisionRecord(8).events);
+    while (f.writer.hasPending) await f.writer.upload();
+    await assert.rejects(f.restore({ latest: true }), /two different versions of revision 7/);
   });
 
   test('gets one heartbeat a minute without writes', async () => {

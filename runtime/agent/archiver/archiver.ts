@@ -154,7 +154,10 @@ export const startArchiver = (request: ArchiverRequest, tools: ArchiverTools): A
       }),
       // The first round waits, so that it does not compete with catching up.
       sleep(clock, maintenanceMs / 10, signal).then(() =>
-        repeat(ctx, 'maintenance', [maintenanceMs, maintenanceMs], () => claim.ensure().then(maintain)),
+        repeat(ctx, 'maintenance', [maintenanceMs, maintenanceMs], async () => {
+          await claim.ensure();
+          await maintain().finally(() => follower.keepHead());
+        }),
       ),
     ]);
     claim.lost.throwIfAborted();

@@ -86,6 +86,11 @@ export class Follower {
     return this.#hasDiverged;
   }
 
+  /** Stores the last revision again if it has expired, because the cluster has had no write since. */
+  keepHead(): void {
+    if (this.#isFollowing && this.#headEvents !== undefined) this.#writer.includeHead(this.#headEvents);
+  }
+
   async run(): Promise<void> {
     const { clock, problems, signal } = this.#ctx;
     while (!signal.aborted) {
@@ -186,6 +191,9 @@ export class Follower {
         throw new ArchiveDiverged(`revision ${revision} of the cluster differs from the archived one`);
       this.#hasDiverged = false;
       void this.#updateMarker();
+    } else if (revision === writer.head && !this.#hasDiverged) {
+      this.#headEvents = events;
+      writer.includeHead(events);
     }
     if (revision <= writer.head) return;
     this.#assertNotDiverged();

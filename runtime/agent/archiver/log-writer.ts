@@ -1,5 +1,5 @@
 /** Buffers records and stores them as segments, strictly in order. */
-import type { Segment } from '../../core/archive/layout.ts';
+import { firstRevision, lastRevision, type Segment } from '../../core/archive/layout.ts';
 import { TARGET_SEGMENT_BYTES } from '../../core/archive/maintenance.ts';
 import type { Position } from '../../core/archive/windows.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
@@ -80,9 +80,22 @@ export class LogWriter {
   /** Appends the revision after `head`. */
   appendRevision(events: Buffer): void {
     this.#logMark();
-    this.#head += 1;
-    const time = this.#clock.now();
-    this.#append({ type: 'revision', revision: this.#head, time, events }, time);
+    this.#appendNext(events);
+  }
+
+  /**
+   * Adds the revision `head` itself unless the log has it, as after a start or a long time without writes. Otherwise a
+   * later archiver would have nothing by which to recognize the history. It never closes a gap, because a compaction
+   * may have removed some of these events.
+   */
+  includeHead(events: Buffer): void {
+    this.#closeBlock();
+    const head = this.#head;
+    const stored = this.#catalog.all.map((one) => ({ after: firstRevision(one), last: lastRevision(one) }));
+    if ([...stored, ...this.#queue].some(({ after, last }) => after < head && last >= head - 1)) return;
+    this.#head -= 1;
+    this.#open = { after: this.#head, time: 0, starts: true, completeUntil: 0 };
+    this.#appendNext(events);
   }
 
   appendLease(id: bigint, ttl: number): void {
@@ -120,6 +133,12 @@ export class LogWriter {
     this.#stored = range.last;
     this.#lastUpload = this.#clock.elapsed();
     if (max('completeUntil') > 0) this.#archivedUntil = max('completeUntil');
+  }
+
+  #appendNext(events: Buffer): void {
+    this.#head += 1;
+    const time = this.#clock.now();
+    this.#append({ type: 'revision', revision: this.#head, time, events }, time);
   }
 
   #logMark(): void {
