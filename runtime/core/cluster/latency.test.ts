@@ -7,7 +7,7 @@ const WINDOW_MS = 10_000;
 type Figures = { fsync?: (number | 'none')[]; commit?: number[]; distance?: number[]; leaderless?: number };
 
 /** Feeds windows of mean latencies in milliseconds, and keeps each member's verdict as its status would. */
-const watch = (size = 3) => {
+const watch = (size = 3, probesIn = (_member: number, _window: number) => true) => {
   const zero = () => ({ seconds: 0, count: 0 });
   const members = Array.from({ length: size }, (_, n) => ({
     name: `m${n}`,
@@ -45,6 +45,7 @@ const watch = (size = 3) => {
           if (ms !== 'none') member.fsync = add(member.fsync, ms);
           member.commit = add(member.commit, commit[n] ?? 5);
           member.hasLeader = n !== leaderless;
+          if (!probesIn(n, now / WINDOW_MS)) continue;
           for (const [other, [id, totals]] of [...member.peers].entries())
             member.peers.set(id, add(totals, Math.max(distance[n] ?? 1, distance[other] ?? 1)));
         }
@@ -61,6 +62,14 @@ const NONE = [undefined, undefined, undefined];
 const SLOW_DISK = { fsync: [200] };
 
 describe('a member is slow', () => {
+  it('if it is far away, although each member probes its links every 30 seconds from its own start', () => {
+    const cluster = watch(3, (member, window) => window % 3 === member);
+    const far = { distance: [1, 1, 150] };
+    assert.deepEqual(cluster.run(8, far), NONE);
+    assert.deepEqual(cluster.run(1, far), [undefined, undefined, 'Network 150']);
+    assert.deepEqual(cluster.run(9), NONE);
+  });
+
   for (const [title, figures, expected] of [
     ['if its fsync is', SLOW_DISK, ['Fsync 200', undefined, undefined]],
     ['if only its commits are', { commit: [5, 300] }, [undefined, 'Commit 300', undefined]],

@@ -48,11 +48,15 @@ type Trend = {
   readonly episodes: readonly Instant[];
 };
 
+type WindowStart = { readonly at: Instant; readonly samples: readonly LatencySample[] };
+
 export type Latencies = {
   /** When this process began to watch the cluster. */
   readonly since: Instant;
   /** The start of the current window. */
-  readonly last?: { readonly at: Instant; readonly samples: readonly LatencySample[] } | undefined;
+  readonly last?: WindowStart | undefined;
+  /** etcd probes a link every 30 seconds from the member's start, so this window lasts until all have been probed. */
+  readonly lastOfNetwork?: WindowStart | undefined;
   /** By the name of the member's Pod. */
   readonly trends: Readonly<Record<string, Partial<Record<Metric, Trend>>>>;
 };
@@ -112,21 +116,32 @@ const extend = (trend: Trend | undefined, metric: Metric, found: Slowness, at: I
   return { at, slow: undefined, streak, fastSince: isFast ? (trend?.fastSince ?? at) : at, episodes };
 };
 
-/** Ends the current window with one sample of every member. */
-export const addLatencies = (latencies: Latencies, samples: readonly LatencySample[], at: Instant): Latencies => {
-  const { last, since } = latencies;
-  const trends = Object.fromEntries(samples.map(({ name }) => [name, { ...latencies.trends[name] }]));
+/** Undefined if a member has restarted since. */
+const windowsSince = (start: WindowStart | undefined, samples: readonly LatencySample[]): Window[] | undefined => {
   const windows = samples.flatMap((after) => {
-    const before = last?.samples.find(({ container }) => container === after.container);
+    const before = start?.samples.find(({ container }) => container === after.container);
     return before === undefined ? [] : [{ before, after }];
   });
-  for (const metric of last === undefined || windows.length < samples.length ? [] : METRICS) {
-    for (const [index, found] of (compare(metric, windows, at - (last?.at ?? at)) ?? []).entries()) {
+  return windows.length < samples.length ? undefined : windows;
+};
+
+/** Ends the current window with one sample of every member. */
+export const addLatencies = (latencies: Latencies, samples: readonly LatencySample[], at: Instant): Latencies => {
+  const trends = Object.fromEntries(samples.map(({ name }) => [name, { ...latencies.trends[name] }]));
+  const last = { at, samples };
+  let lastOfNetwork: WindowStart = last;
+  for (const metric of latencies.last === undefined ? [] : METRICS) {
+    const start = metric === 'Network' ? latencies.lastOfNetwork : latencies.last;
+    const windows = windowsSince(start, samples);
+    if (start === undefined || windows === undefined) continue;
+    const figures = compare(metric, windows, at - start.at);
+    if (figures === undefined && metric === 'Network') lastOfNetwork = start;
+    for (const [index, found] of (figures ?? []).entries()) {
       const own = trends[windows[index]?.after.name ?? ''];
       if (own !== undefined) own[metric] = extend(own[metric], metric, found, at);
     }
   }
-  return { since, last: { at, samples }, trends };
+  return { since: latencies.since, last, lastOfNetwork, trends };
 };
 
 const confirmed = (trend: Trend | undefined): Slowness | undefined =>
