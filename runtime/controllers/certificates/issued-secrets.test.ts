@@ -17,7 +17,9 @@ const TLS: EtcdQuorumTls = {
   client: { source: 'CertManager', serverSecretName: 'demo-server-tls', mutual: false },
 };
 
-const issued = (metadata: { labels?: object; annotations?: object; ownerReferences?: object[] } = {}) => ({
+const issued = (
+  metadata: { name?: string; labels?: object; annotations?: object; ownerReferences?: object[] } = {},
+) => ({
   metadata: {
     namespace: 'ns',
     name: 'demo-server-tls',
@@ -29,7 +31,8 @@ const issued = (metadata: { labels?: object; annotations?: object; ownerReferenc
   data: { 'tls.crt': 'YQ==', 'tls.key': 'Yg==' },
 });
 
-const setup = async (t: TestContext, secret: object = issued()) => {
+const setup = async (t: TestContext, secret = issued()) => {
+  const { name } = secret.metadata;
   const store = fakeKubeStore({ now: () => 0 });
   store.put(resources.namespaces, { metadata: { name: 'ns' } });
   const { kube } = kubeInProcess(store);
@@ -44,7 +47,7 @@ const setup = async (t: TestContext, secret: object = issued()) => {
   store.put(resources.secrets, secret as never);
   const clock = fakeClock(0);
   const secrets = createNamedSecrets({ kube });
-  await secrets.follow('ns/demo', 'ns', ['demo-server-tls']);
+  await secrets.follow('ns/demo', 'ns', [name]);
   t.after(() => secrets.stop());
   const warnings: string[] = [];
   let writes = 0;
@@ -58,7 +61,9 @@ const setup = async (t: TestContext, secret: object = issued()) => {
     },
   };
   const log = { warn: (_: object, message: string) => warnings.push(message) };
-  const ownership = createSecretOwnership({ kube: counting, secrets, clock, log } as unknown as ControllerContext);
+  const volumes: object[] = [];
+  const ctx = { kube: counting, secrets, clock, log, caches: { volumes: { byIndex: () => volumes } } };
+  const ownership = createSecretOwnership(ctx as unknown as ControllerContext);
   const ensure = async (quorum: object = {}): Promise<void> => {
     // Wait for the watch event.
     await turn();
@@ -75,16 +80,17 @@ const setup = async (t: TestContext, secret: object = issued()) => {
     clock,
     ensure,
     warnings,
+    volumes,
     writes: () => writes,
     refuse: (is: boolean) => {
       refused = is;
     },
-    stored: () => kube.get({ resource: resources.secrets, namespace: 'ns', name: 'demo-server-tls' }),
+    stored: () => kube.get({ resource: resources.secrets, namespace: 'ns', name }),
     removeClaim: (propagationPolicy: 'Background' | 'Foreground' | 'Orphan' = 'Background') =>
       kube.delete({ resource: resources.etcdclusters as Resource, ...AT }, { propagationPolicy }),
     certificate: { resource: resources.certificates, ...AT, name: 'demo-server' },
     owners: async () => {
-      const found = await kube.get({ resource: resources.secrets, namespace: 'ns', name: 'demo-server-tls' });
+      const found = await kube.get({ resource: resources.secrets, namespace: 'ns', name });
       return (found?.metadata.ownerReferences ?? []).map(({ kind }) => kind);
     },
   };
@@ -135,6 +141,27 @@ test('the Secret survives the deletion of its Certificate while the cluster exis
   await clock.advance(60_000);
   await ensure();
   assert.deepEqual(await owners(), ['EtcdCluster', 'Certificate']);
+});
+
+test("the volumes own a CA's Secret at once and without a break, also while its Certificate is missing", async (t) => {
+  const { ensure, kube, certificate, volumes, owners } = await setup(t, issued({ name: 'demo-managed-client-ca-tls' }));
+  const managed = { spec: { tls: { managedCAs: true } } };
+  await kube.delete(certificate);
+  await ensure(managed);
+  volumes.push(await kube.create(resources.persistentvolumeclaims, { metadata: AT }));
+  await ensure(managed);
+  assert.deepEqual((await owners()).toSorted(), ['EtcdCluster', 'PersistentVolumeClaim']);
+});
+
+test("a retained volume stays an owner of a CA's Secret before the undeleted cluster has claimed it", async (t) => {
+  const { ensure, kube, certificate, volumes, owners } = await setup(t, issued({ name: 'demo-managed-client-ca-tls' }));
+  const managed = { spec: { tls: { managedCAs: true } } };
+  volumes.push(await kube.create(resources.persistentvolumeclaims, { metadata: AT }));
+  await ensure(managed);
+  volumes.length = 0;
+  await kube.delete(certificate);
+  await ensure(managed);
+  assert.deepEqual((await owners()).toSorted(), ['EtcdCluster', 'PersistentVolumeClaim']);
 });
 
 test('the Secret survives orphan deletion of its cluster, and a concurrent reconcile does not restore the owner reference', async (t) => {

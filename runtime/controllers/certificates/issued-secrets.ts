@@ -69,15 +69,17 @@ const ownerUID = ({ metadata }: Stored<Secret>, resource: Resource): string | un
 const hasKeepAnnotation = ({ metadata }: Stored<Secret>): boolean =>
   metadata.annotations?.[ANNOTATIONS.keep] !== undefined;
 
-const hasExpectedOwners = (secret: Stored<Secret>, clusterUID: string, volumes: readonly OwnerReference[]): boolean => {
+/** The owners that a Secret should have. It needs no Certificate while that is known to be missing. */
+type Owners = { readonly uids: readonly string[]; readonly needsCertificate: boolean };
+
+const hasExpectedOwners = (secret: Stored<Secret>, { uids, needsCertificate }: Owners): boolean => {
   const [etcdCluster, certificate] = [resources.etcdclusters, resources.certificates].map((owner) =>
     ownerUID(secret, owner),
   );
   return hasKeepAnnotation(secret)
     ? etcdCluster === undefined && certificate === undefined
-    : etcdCluster === clusterUID &&
-        certificate !== undefined &&
-        volumes.every(({ uid }) => secret.metadata.ownerReferences?.some((owner) => owner.uid === uid));
+    : (certificate !== undefined || !needsCertificate) &&
+        uids.every((uid) => secret.metadata.ownerReferences?.some((owner) => owner.uid === uid));
 };
 
 export const referenceTo = (resource: Resource, { metadata: { name, uid } }: Stored<KubeObject>): OwnerReference => ({
@@ -109,38 +111,50 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
     }
   };
 
-  /** Returns false if a Certificate was missing, in which case a later reconcile must add it as an owner. */
+  /** When to look again for a Certificate that was missing. That must not delay the owners that keep the Secret. */
+  const certificateRetries = new Map<string, number>();
+
   const ensure = async (
     cluster: ClusterName,
     quorum: NonNullable<Observed['quorum']>,
     signal: AbortSignal,
-  ): Promise<boolean> => {
+  ): Promise<void> => {
     const { controllerUID: clusterUID } = quorum;
-    if (quorum.deleting || clusterUID === undefined) return true;
-    const volumeOwners = (secret: string): OwnerReference[] =>
-      caSecretNames(cluster.name, quorum.spec.tls).includes(secret)
-        ? clusterVolumes(ctx, cluster).map((volume) => referenceTo(resources.persistentvolumeclaims, volume))
-        : [];
+    if (quorum.deleting || clusterUID === undefined) return;
+    const key = clusterKey(cluster);
+    const volumeOwners = ({ metadata: { name, ownerReferences = [] } }: Stored<Secret>): OwnerReference[] => {
+      if (!caSecretNames(cluster.name, quorum.spec.tls).includes(name)) return [];
+      const { persistentvolumeclaims } = resources;
+      const own = clusterVolumes(ctx, cluster).map((volume) => referenceTo(persistentvolumeclaims, volume));
+      // An undeleted cluster has not claimed its retained volumes yet.
+      const retained = ownerReferences.filter(
+        ({ kind, uid }) => kind === persistentvolumeclaims.kind && !own.some((one) => one.uid === uid),
+      );
+      return [...own, ...retained];
+    };
+    const ownersOf = (secret: Stored<Secret>): Owners => ({
+      uids: [clusterUID, ...volumeOwners(secret).map(({ uid }) => uid)],
+      needsCertificate: clock.elapsed() >= (certificateRetries.get(key) ?? 0),
+    });
     const outdated = issuedSecretNames(cluster.name, quorum.spec.tls).flatMap((name) => {
       const view = secrets.get(cluster.namespace, name);
       return view.is === 'there' &&
         isIssued(view.secret, cluster.name) &&
-        !hasExpectedOwners(view.secret, clusterUID, volumeOwners(name))
+        !hasExpectedOwners(view.secret, ownersOf(view.secret))
         ? [view.secret]
         : [];
     });
-    if (outdated.length === 0) return true;
+    if (outdated.length === 0) return;
     // Read from the API server rather than the cache. If the EtcdCluster was just deleted with orphaning, a reference
     // to it would get the Secret of a running cluster garbage collected.
     const etcdCluster = await kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
-    if (etcdCluster?.metadata.uid !== clusterUID || etcdCluster.metadata.deletionTimestamp !== undefined) return true;
-    let complete = true;
+    if (etcdCluster?.metadata.uid !== clusterUID || etcdCluster.metadata.deletionTimestamp !== undefined) return;
     for (const secret of outdated) {
       const ownerReferences: OwnerReference[] = [];
       if (!hasKeepAnnotation(secret)) {
         const certificate = await getCertificate(secret, cluster.namespace, signal);
-        ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster), ...volumeOwners(secret.metadata.name));
-        if (certificate === undefined) complete = false;
+        ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster), ...volumeOwners(secret));
+        if (certificate === undefined) certificateRetries.set(key, clock.elapsed() + RETRY_MS);
         else ownerReferences.push(referenceTo(resources.certificates, certificate));
       }
       const { name, uid } = secret.metadata;
@@ -153,16 +167,12 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
         ),
       );
     }
-    return complete;
   };
 
-  /** Each task has its own retry delay, so that a missing Certificate does not leave the root password unprotected. */
+  /** Each task has its own retry delay, so that an error in the other does not leave the root password unprotected. */
   const tasks = [
     {
-      run: async (...args: Parameters<typeof ensure>): Promise<boolean> => {
-        await ensureRootSecretOwners(ctx, ...args);
-        return true;
-      },
+      run: (...args: Parameters<typeof ensure>): Promise<void> => ensureRootSecretOwners(ctx, ...args),
       notBefore: new Map<string, number>(),
       warning: "cannot set owner references on the root password's Secret; it will not be kept with retained volumes",
     },
@@ -180,7 +190,7 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
       for (const { run, notBefore, warning } of tasks) {
         if (quorum === undefined || clock.elapsed() < (notBefore.get(key) ?? 0)) continue;
         try {
-          if (!(await run({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + RETRY_MS);
+          await run({ name, namespace }, quorum, signal);
         } catch (error) {
           // The Secret changed after it was read, and that change triggers another reconcile.
           if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) continue;
@@ -192,6 +202,7 @@ export const createSecretOwnership = (ctx: ControllerContext): SecretOwnership =
     },
     forget: (cluster) => {
       for (const { notBefore } of tasks) notBefore.delete(clusterKey(cluster));
+      certificateRetries.delete(clusterKey(cluster));
     },
   };
 };
