@@ -98,8 +98,9 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     { cluster, bundles }: ClusterConnection,
     tls: NonNullable<Access['tls']>,
     { ip, name, tlsName }: MemberEndpoint,
+    bundlesSkipped = 0,
   ): EtcdTls => {
-    const ca = bundles.length > 0 ? bundles[(bundleIndexByURL.get(url('https', ip)) ?? 0) % bundles.length] : undefined;
+    const ca = bundles[((bundleIndexByURL.get(url('https', ip)) ?? 0) + bundlesSkipped) % bundles.length];
     return {
       ...tls,
       ...(ca === undefined ? {} : { ca }),
@@ -186,10 +187,20 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       return connection.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
         // In a large fleet, most polls open a new connection anyway.
         if (check.error === undefined && factory.client(cluster, pod).hasConnectedWithin?.(NEW_CONNECTION_MS)) return;
-        // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
-        // succeeded.
-        const client = etcd.dial({ url: url('https', pod.ip), tls: tlsConfigFor(connection, tls, pod) });
-        await client.status(call).finally(() => client.close());
+        for (let skipped = 0; ; skipped += 1) {
+          // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
+          // succeeded.
+          const client = etcd.dial({ url: url('https', pod.ip), tls: tlsConfigFor(connection, tls, pod, skipped) });
+          try {
+            return await client.status(call);
+          } catch (error) {
+            // Since the open connection was made, the member may have got a certificate of a renewed CA.
+            const isRefused = error instanceof EtcdError && error.reason === 'TlsRefused';
+            if (!isRefused || skipped + 1 >= connection.bundles.length) throw error;
+          } finally {
+            client.close();
+          }
+        }
       });
     },
     setVoters: (cluster, pods) => {
