@@ -93,7 +93,8 @@ describe('the search for backups', () => {
     const original = await archived(d);
     const ancestry = { parents: [{ clusterID: original.clusterID, revision: '2' }] };
     const successor = await archived(d, { first: 2e10, rows: original.rows, ancestry });
-    assert.equal((await d.search(RESTORE)).source?.clusterID, successor.clusterID);
+    const { source, ancestors } = await d.search(RESTORE);
+    assert.deepEqual([source?.clusterID, ancestors], [successor.clusterID, ancestry.parents]);
     assert.deepEqual(await d.restore(undefined), successor.rows);
     d.write(original);
     await d.flush(original);

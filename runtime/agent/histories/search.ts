@@ -114,12 +114,16 @@ const toReport = (
   const parents = findTips(backups.histories)
     .slice(0, MAX_PARENTS)
     .map(({ clusterID, lastRevision }) => ({ clusterID, revision: lastRevision }));
+  const ancestors = ('history' in start ? start.history.parents : [])
+    .slice(0, MAX_PARENTS)
+    .map(({ clusterID, revision: last }) => ({ clusterID, ...omitUndefined({ revision: last }) }));
   return {
     message: start.message,
     ...omitUndefined({
       source: source ?? empty,
       bump: revision === undefined ? undefined : String(revision - BigInt(source?.revision ?? 0)),
       parents: parents.length === 0 ? undefined : parents,
+      ancestors: ancestors.length === 0 ? undefined : ancestors,
     }),
   };
 };

@@ -57,7 +57,8 @@ const storesOf = ({ destination, second }: Backup, cluster: string): readonly Se
 
 const endSearch = ({ quorum }: Unbootstrapped, first: ObservedSearchPod, second?: ObservedSearchPod): Step => {
   const pods = second === undefined ? [first] : [first, second];
-  const report = second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
+  const { ancestors: _, ...report } =
+    second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
   // A search that merely failed must not discard a volume that took hours to restore.
   const hasFailed =
     report.reason !== undefined && pods.some((pod) => seedResult(pod, readSearchReport).report === undefined);

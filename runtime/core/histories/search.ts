@@ -1,6 +1,7 @@
 /** The Pod that reads a cluster's backup destination before bootstrap, with its request and its report. */
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { Parent } from '../../../api/backup/histories.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
@@ -37,7 +38,10 @@ export type SearchRequest = StartRequest & {
   readonly uid: string;
 };
 
-export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'request' | 'at'>;
+export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'request' | 'at'> & {
+  /** The histories that the source replaces. They are needed only to compare two stores, and not kept in the status. */
+  readonly ancestors?: readonly Pick<Parent, 'clusterID' | 'revision'>[];
+};
 
 export const MAX_PARENTS = 16;
 
@@ -64,6 +68,7 @@ export const readSearchReport: Reader<SearchReport> = object({
   source: optional(readSource),
   bump: optional(decimal),
   parents: optional((value) => readParents(value).slice(0, MAX_PARENTS)),
+  ancestors: optional(list(object({ clusterID: etcdID, revision: optional(decimal) }), MAX_PARENTS)),
 });
 
 /** Each store has a Pod of its own, because a Pod has only one workload identity. */

@@ -72,3 +72,17 @@ test('stores that end in different clusters need a decision, and an original tha
   assert.partialDeepStrictEqual(combineReports(replacesLater, data(5)), { reason: 'BackupExists' });
   assert.deepEqual(combineReports(data(9), failed('ArchiveOpen')), failed('ArchiveOpen'));
 });
+
+test('a store that ends in a cluster which the other store has replaced only lags', () => {
+  const after = (revision?: string) => ({
+    ...data(9),
+    ancestors: [{ clusterID: 'b2', ...(revision && { revision }) }],
+  });
+  const parents = [...(data(9).parents ?? []), ...(data(5, 'b2').parents ?? [])];
+  for (const ahead of [after(), after('5')]) {
+    assert.partialDeepStrictEqual(combineReports(ahead, data(5, 'b2')), { source: data(9).source, parents });
+    assert.partialDeepStrictEqual(combineReports(data(5, 'b2'), ahead), { source: inSecond(data(9)).source });
+  }
+  assert.equal(combineReports(after('4'), data(5, 'b2')).reason, 'BackupExists', 'it went on after it was replaced');
+  assert.equal(combineReports(after(), data(5, 'c3')).reason, 'BackupExists');
+});

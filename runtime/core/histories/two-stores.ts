@@ -35,6 +35,13 @@ const mergeBumps = (reports: readonly SearchReport[], chosen: SearchReport): str
 const describeEnds = ({ parents = [] }: SearchReport): string =>
   parents.map(({ clusterID, revision }) => `cluster "${clusterID}" at revision ${revision}`).join(' and ');
 
+/** Whether the report's source continues or replaces a history that ends at this revision in the other store. */
+const covers = ({ source, ancestors = [] }: SearchReport, tip: { clusterID: string; revision: string }): boolean =>
+  tip.clusterID === source?.clusterID ||
+  ancestors.some(
+    ({ clusterID, revision = tip.revision }) => clusterID === tip.clusterID && BigInt(tip.revision) <= BigInt(revision),
+  );
+
 const ONLY_FIRST = 'To use only the first store, remove spec.backup.second until the cluster runs';
 const ONLY_SECOND =
   'To use only the second store, make it spec.backup.destination, with the encryption that it had, and remove spec.backup.second until the cluster runs';
@@ -54,8 +61,7 @@ export const combineReports = (first: SearchReport, secondReport: SearchReport):
   if (first.reason !== undefined) return withAdvice(first, false);
   if (second.reason !== undefined) return withAdvice(second, true);
   const [chosen, other] = rank(second) > rank(first) ? [second, first] : [first, second];
-  const restored = chosen.source?.clusterID;
-  if (restored !== undefined && other.parents?.some(({ clusterID }) => clusterID !== restored)) {
+  if (chosen.source?.clusterID !== undefined && other.parents?.some((tip) => !covers(chosen, tip))) {
     const found = `the first store ends with ${describeEnds(first)}, but the second with ${describeEnds(second)}`;
     return { reason: 'BackupExists', message: `${found}. ${ONLY_FIRST}. ${ONLY_SECOND}` };
   }
