@@ -3,13 +3,24 @@
 import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
 import { quantityToNumber } from '../../api/util/quantity.ts';
 import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
-import { isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
+import { hasBootstrapped, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
+import { activeMembers } from '../composing/slots.ts';
+
+/** The sizes that the volumes of a running cluster are known to have, because an expansion may be refused or fail. */
+const existingSizes = (request: RunFunctionRequest, cluster: Cluster): readonly number[] =>
+  [
+    observedQuorum(request)?.status?.smallestVolumeSize,
+    ...activeMembers(request, cluster).map(({ spec }) => spec?.volumeClaimTemplate?.spec.resources?.requests?.storage),
+  ].flatMap((size) => (size === undefined ? [] : (quantityToNumber(size) ?? [])));
 
 /** The quota that fits the cluster's volumes. Undefined if the spec sets a quota, or its size is not a quantity. */
-export const derivedQuota = ({ spec }: Cluster): number | undefined => {
-  const bytes = quantityToNumber(spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
-  return spec.options?.quotaBackendBytes !== undefined || bytes === undefined ? undefined : quotaForVolume(bytes);
+export const derivedQuota = (request: RunFunctionRequest, cluster: Cluster): number | undefined => {
+  const { storage, options } = cluster.spec;
+  const bytes = quantityToNumber(storage?.size ?? DEFAULT_VOLUME_SIZE);
+  if (options?.quotaBackendBytes !== undefined || bytes === undefined) return undefined;
+  const existing = hasBootstrapped(request, cluster) === 'yes' ? existingSizes(request, cluster) : [];
+  return quotaForVolume(Math.min(bytes, ...existing));
 };
 
 /** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */

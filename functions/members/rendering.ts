@@ -62,7 +62,7 @@ export const chooseRendering = (
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
   // After a reverted expansion, the data may already exceed the quota of the smaller size, so a quota is never lowered.
   const floor = hasBootstrapped(request, cluster) === 'yes' ? (existing?.current.quota ?? 0) : 0;
-  const fitting = derivedQuota(cluster);
+  const fitting = derivedQuota(request, cluster);
   const derived = omitUndefined({ quota: fitting === undefined ? undefined : Math.max(fitting, floor) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};

@@ -59,6 +59,8 @@ export type Call = {
   /** For example `patch etcdquorums/status demo` or `memberAddLearner`. */
   readonly what: string;
   readonly writes: boolean;
+  /** The body of a merge patch. */
+  readonly patch?: object;
 };
 
 /**
@@ -401,7 +403,7 @@ export const createHarness = ({
           () => direct.apply(resource, object, o),
         ),
       mergePatch: (ref, patch, o) =>
-        interceptCall({ what: name('patch', ref, o?.subresource), writes: true }, () =>
+        interceptCall({ what: name('patch', ref, o?.subresource), writes: true, patch }, () =>
           direct.mergePatch(ref, patch, o),
         ),
       jsonPatch: (ref, operations, o) =>

@@ -9,11 +9,12 @@ const burstable = (cpu: string, memory: string) => ({ requests: { cpu, memory: '
 const BEFORE = burstable('100m', '2Gi');
 const MORE = burstable('200m', '4Gi');
 
-const decide = (
+const stepFor = (
   resources: ResourceRequirements,
   progress: Partial<ObservedResources> = {},
   change: Partial<ObservedPod> = {},
   failedRules: string[] = [],
+  served?: ResourceRequirements,
 ) => {
   const observed = parseObserved(
     `formed c1\nwant 1\nlist 0-aaaaa=a1
@@ -26,8 +27,16 @@ const decide = (
     spec: { ...member.spec, template: { metadata: {}, spec: { containers: [{ name: 'etcd', resources }] } } },
     pods: member.pods.map((pod) => ({ ...pod, fixedHash: 'same', resources: state, ...change })),
   }));
-  return plan({ ...observed, members }, failedRules).step.do;
+  const servedSettings = served && {
+    restartHash: members[0]?.pods[0]?.restartHash,
+    version: members[0]?.spec.version,
+    pod: { containers: [{ name: 'etcd', resources: served }] },
+  };
+  const quorum = { ...observed.quorum, status: { ...observed.quorum?.status, servedSettings } };
+  return plan({ ...observed, members, quorum } as typeof observed, failedRules).step;
 };
+
+const decide = (...args: Parameters<typeof stepFor>) => stepFor(...args).do;
 
 it('requests the resources, waits for the kubelet and then marks the Pod as up to date', () => {
   assert.equal(decide(MORE), 'ResizePod');
@@ -39,6 +48,15 @@ it('resizes back after a revert, and treats a missing request as the API server 
   assert.equal(decide(BEFORE, { requested: burstable('64', '2Gi'), isInfeasible: true }), 'ResizePod');
   const guaranteed = { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '1', memory: '1Gi' } };
   assert.equal(decide({ limits: { cpu: '2', memory: '2Gi' } }, { requested: guaranteed }), 'ResizePod');
+});
+
+it('keeps a limit that a LimitRange has added, but not one that the spec no longer has', () => {
+  const step = (served: ResourceRequirements, progress: Partial<ObservedResources> = {}) =>
+    stepFor({ requests: MORE.requests }, progress, {}, [], served);
+  const resources = burstable('200m', '2Gi');
+  assert.partialDeepStrictEqual(step({ requests: BEFORE.requests }), { do: 'ResizePod', resources });
+  assert.equal(step({ requests: BEFORE.requests }, { requested: resources, actual: resources }).do, 'WriteMetadata');
+  assert.notEqual(step(BEFORE).do, 'ResizePod');
 });
 
 for (const [when, ...args] of [

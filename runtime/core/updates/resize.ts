@@ -1,9 +1,11 @@
 /** Changes a member's CPU and memory without a restart. Whatever cannot be resized is left to the rollout. */
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, CONTAINER } from '../../../api/names.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
 import { RESIZABLE } from '../../../api/restart-part.ts';
 import { compare } from '../../../api/util/quantity.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
+import { etcdContainer } from '../cluster/settings.ts';
 import type { Listed } from '../cluster/state.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { nextToRoll } from './rollout.ts';
@@ -51,6 +53,28 @@ const canResize = (from: ResourceRequirements, to: ResourceRequirements): boolea
 const takesNothingAway = (from: ResourceRequirements, to: ResourceRequirements): boolean =>
   everyValue(from, to, (was, is) => is === undefined || (was !== undefined && compare(is, was) >= 0));
 
+/**
+ * The values that a LimitRange or a webhook added to the Pod, as it would to a new one. They are known only for a Pod
+ * that has the settings that last served, or is being resized from them.
+ */
+const addedAtAdmission = ({ change }: Listed, { restartHash, resources }: ObservedPod): ResourceRequirements => {
+  if (change === undefined || resources === undefined) return {};
+  const { requested, requestedAt } = resources;
+  if (restartHash !== change.previous.restartHash && requestedAt === undefined) return {};
+  const written = withDefaults(etcdContainer(change.previous.spec)?.resources);
+  const added = (part: (typeof PARTS)[number]) =>
+    Object.fromEntries(Object.entries(requested[part] ?? {}).filter(([name]) => written[part]?.[name] === undefined));
+  return { requests: added('requests'), limits: added('limits') };
+};
+
+const withAdded = (wanted: ResourceRequirements, added: ResourceRequirements): ResourceRequirements => {
+  const limits = { ...added.limits, ...wanted.limits };
+  return {
+    requests: { ...added.requests, ...wanted.requests },
+    ...(Object.keys(limits).length === 0 ? {} : { limits }),
+  };
+};
+
 export const resizeInPlace: Rule<Listed> = {
   whileSuspended: 'skip',
   // If the API server rejects the request, rollOut takes over.
@@ -61,9 +85,7 @@ export const resizeInPlace: Rule<Listed> = {
     const { pod, member } = slot;
     if (pod.fixedHash === undefined || pod.fixedHash !== member.fixedHash) return undefined;
     const { requested, actual, requestedAt = 0, isInfeasible } = slot.pod.resources;
-    const resources = withDefaults(
-      member.spec.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources,
-    );
+    const resources = withAdded(withDefaults(etcdContainer(member.spec)?.resources), addedAtAdmission(s, pod));
     if (!everyValue(requested, resources, isSameAmount)) {
       if (!canResize(requested, resources)) return undefined;
       // As in a rollout, a value that stops one member must not reach the next.

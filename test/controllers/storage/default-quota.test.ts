@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, SEED_SUFFIX } from '../../../api/names.ts';
-import { resources } from '../../../runtime/ports/kube.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
 import { assertCanary, bootstrapped } from '../canary.ts';
 import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 
@@ -58,6 +58,33 @@ describe('a derived quota', () => {
       assert.deepEqual(quotas, [DERIVED, DERIVED]);
     }),
   );
+
+  for (const when of ['with', 'after'] as const) {
+    test(
+      `fits the real volumes if a restart comes ${when} an expansion that is refused`,
+      withHarness(async (harness) => {
+        harness.intercept(async ({ what, patch }, proceed) => {
+          if (what.startsWith('patch persistentvolumeclaims') && 'spec' in (patch ?? {}))
+            throw new KubeError('Forbidden', 'exceeded quota');
+          return await proceed();
+        });
+        const quotas = watchQuotas(harness);
+        harness.edit({ storage: { size: '4Gi' } });
+        if (when === 'after')
+          await harness.until(({ quorum }) => quorum?.status?.smallestVolumeSize === '1Gi', 'it is refused');
+        harness.edit({ options: { snapshotCount: 5_000 } });
+        await harness.until(() => quotas.length === 3, 'all members have restarted');
+        assert.deepEqual(quotas.splice(0), [DERIVED, DERIVED, DERIVED]);
+
+        harness.intercept(undefined);
+        await harness.until(({ quorum }) => quorum?.status?.smallestVolumeSize === undefined, 'they have grown');
+        await harness.settled();
+        harness.edit({ options: { snapshotCount: 6_000 } });
+        await harness.settled();
+        assert.deepEqual(quotas, Array(3).fill(String(1_256 * MIB)));
+      }),
+    );
+  }
 
   test(
     'is lifted before members start on retained volumes',
