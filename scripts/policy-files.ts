@@ -1,7 +1,7 @@
 /** Reads the input of `npm run policy`. */
 import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import { GROUP } from '../api/names.ts';
-import type { LimitedKind } from '../functions/policy/limits.ts';
+import { LIMITED_KINDS, type LimitedKind } from '../functions/policy/limits.ts';
 import { type LoadedObject, parseObjects } from '../kubectl/files/parse.ts';
 import { decodeText, displayName, FileError, listFiles, readBytes } from '../kubectl/files/read.ts';
 import type { Mistake } from '../kubectl/files/spec-mistakes.ts';
@@ -32,7 +32,7 @@ export type Files = {
   readonly policyErrors: readonly string[];
 };
 
-const EVALUATED_KINDS: readonly unknown[] = ['EtcdCluster', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'];
+const EVALUATED_KINDS: readonly unknown[] = LIMITED_KINDS.filter((kind) => kind !== 'Scale');
 
 /** A manifest that has lost its apiVersion, or has it in the wrong case, must not pass unchecked. */
 const isOurs = ({ apiVersion, kind }: LoadedObject['value'], check: Validator): boolean =>

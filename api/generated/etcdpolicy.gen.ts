@@ -126,7 +126,7 @@ export interface EtcdPolicyLimits {
    */
   affinityNamespaces?: string[];
   /**
-   * Label and annotation keys allowed in additionalMetadata and podMetadata.
+   * Label and annotation keys allowed in additionalMetadata, podMetadata and the secret of an EtcdUser.
    */
   metadata?: string[];
   /**

@@ -103,7 +103,7 @@ spec:
         string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
       expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
@@ -113,8 +113,8 @@ spec:
         variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
         variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
+        ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
       expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
         variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
@@ -122,7 +122,7 @@ spec:
         variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
         variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
@@ -132,9 +132,9 @@ spec:
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
         value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
-        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
+        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
+        ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -550,7 +550,7 @@ spec:
         string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
       expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
@@ -560,8 +560,8 @@ spec:
         variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
         variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
+        ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
       expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
         variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
@@ -569,7 +569,7 @@ spec:
         variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
         variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
@@ -579,9 +579,9 @@ spec:
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
         value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
-        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
+        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
+        ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -998,7 +998,7 @@ spec:
         string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
         variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'spec.storage.size ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
       expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
@@ -1008,8 +1008,8 @@ spec:
         variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
         variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
-        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
+        ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
       expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
         variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
@@ -1017,7 +1017,7 @@ spec:
         variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
         variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
@@ -1027,9 +1027,9 @@ spec:
         variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
         string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
         value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.storage.storageClassName ' + value + ' (allowed: ' +
-        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
+        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
+        ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -2858,6 +2858,221 @@ metadata:
   name: etcd-operator-policy-etcdrestores-audit
 spec:
   policyName: etcd-operator-policy-etcdrestores-audit
+  validationActions:
+    - Warn
+    - Audit
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-policy-etcdusers-enforce-managed
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - etcdusers
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Enforce'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: metadata
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
+        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
+        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
+        variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: problems
+      expression: variables.metadata
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
+        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdusers-enforce-managed
+spec:
+  policyName: etcd-operator-policy-etcdusers-enforce-managed
+  validationActions:
+    - Deny
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-policy-etcdusers-enforce
+spec:
+  failurePolicy: Fail
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - etcdusers
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Enforce'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: metadata
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
+        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
+        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
+        variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: problems
+      expression: variables.metadata
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
+        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdusers-enforce
+spec:
+  policyName: etcd-operator-policy-etcdusers-enforce
+  validationActions:
+    - Deny
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-policy-etcdusers-audit
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: etcd-operator.cozystack.io/v1alpha2
+    kind: EtcdPolicy
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - etcd-operator.cozystack.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - etcdusers
+  matchConditions:
+    - name: mode
+      expression: params.spec.mode == 'Audit'
+    - name: by-a-user
+      expression: '!(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+  variables:
+    - name: now
+      expression: dyn(object).?spec.orValue({})
+    - name: was
+      expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
+    - name: limits
+      expression: dyn(params).?spec.?limits.orValue({})
+    - name: labels
+      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
+    - name: selector
+      expression: dyn(params).?spec.?match.?namespaces.orValue({})
+    - name: metadata
+      expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
+        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
+        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
+        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
+        variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: problems
+      expression: variables.metadata
+  validations:
+    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
+        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
+        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+      reason: Forbidden
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
+        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-policy-etcdusers-audit
+spec:
+  policyName: etcd-operator-policy-etcdusers-audit
   validationActions:
     - Warn
     - Audit

@@ -17,12 +17,23 @@ spec:
         apiVersions: ['*']
         operations: [CREATE, UPDATE]
         resources: [etcdclusters, etcdclusters/status, etcdcertificatesets, etcdcertificatesets/status, etcdmembers, etcdquorums, etcdquorums/status]
+      - apiGroups: [etcd-operator.cozystack.io]
+        apiVersions: ['*']
+        operations: [UPDATE]
+        resources: [etcdsnapshotschedules]
   matchConditions:
     - name: by-a-user
       expression: >-
         !(request.userInfo.username in ['system:serviceaccount:crossplane-system:crossplane',
         'system:serviceaccount:etcd-operator-system:etcd-operator-runtime'])
+    - name: not-a-schedule-of-the-user
+      expression: >-
+        request.resource.resource != 'etcdsnapshotschedules' ||
+        dyn(oldObject.metadata).?ownerReferences.orValue([]).exists(owner,
+        owner.kind == 'EtcdCluster' && owner.?controller.orValue(false))
   variables:
+    - name: canDeletePods
+      expression: authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
     - name: composition
       expression: 'dyn(object).?spec.?crossplane.orValue({})'
     - name: compositionBefore
@@ -38,9 +49,11 @@ spec:
         dyn(object).?status.?servedSettings.orValue({}) == dyn(oldObject).?status.?servedSettings.orValue({}) ||
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
       message: status.servedSettings is a Pod template, so you need permission to create Pods in this namespace to change it
+    # Crossplane would keep a field that it does not set, such as `suspend` of a schedule that a policy requires.
     - expression: >-
         request.resource.resource == 'etcdclusters' ||
-        (oldObject != null && dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({}))
+        (oldObject != null && dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({})) ||
+        (request.resource.resource == 'etcdsnapshotschedules' && variables.canDeletePods)
       message: only Crossplane writes this spec; change the EtcdCluster, from which this object is composed
     # The finalizer and the owner tell the controller whether to replace a deleted member or to retain its volume. The
     # garbage collector, administrators and backup tools can delete Pods, so they can still change both.
@@ -48,7 +61,7 @@ spec:
         request.resource.resource == 'etcdclusters' || oldObject == null ||
         (dyn(object.metadata).?finalizers.orValue([]) == dyn(oldObject.metadata).?finalizers.orValue([]) &&
         dyn(object.metadata).?ownerReferences.orValue([]) == dyn(oldObject.metadata).?ownerReferences.orValue([])) ||
-        authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
+        variables.canDeletePods
       message: >-
         the finalizers and owners of this object control what happens to Pods and volumes, so you need permission to
         delete Pods in this namespace to change them
@@ -62,11 +75,26 @@ spec:
       message: >-
         spec.crossplane may not select another Composition or an older revision, because policies are enforced by the
         latest revision; remove spec.crossplane
+    # Either would keep Crossplane from applying later policies to a running cluster.
+    - expression: >-
+        request.resource.resource != 'etcdclusters' || oldObject == null ||
+        dyn(object.metadata).?annotations[?'crossplane.io/paused'].orValue('') != 'true' ||
+        dyn(oldObject.metadata).?annotations[?'crossplane.io/paused'].orValue('') == 'true' ||
+        variables.canDeletePods
+      message: >-
+        crossplane.io/paused keeps policies from this cluster, so you need permission to delete Pods in this namespace
+        to set it; to keep the operator from changing the members, set spec.suspend
+    - expression: >-
+        request.resource.resource != 'etcdclusters' || oldObject == null ||
+        variables.composition.?resourceRefs.orValue([]).all(ref,
+        ref in variables.compositionBefore.?resourceRefs.orValue([])) ||
+        variables.canDeletePods
+      message: only Crossplane adds to spec.crossplane.resourceRefs; remove spec.crossplane
     # A takeover removes the members of an existing etcd cluster, so it requires permission to delete their Pods.
     - expression: >-
         request.resource.resource != 'etcdclusters' || !has(object.spec.takeover) ||
         (oldObject != null && has(oldObject.spec.takeover) && object.spec.takeover == oldObject.spec.takeover) ||
-        authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
+        variables.canDeletePods
       message: >-
         spec.takeover removes the members of an existing etcd cluster, so you need permission to delete Pods in this
         namespace; ask someone who has it to apply this EtcdCluster

@@ -17,6 +17,7 @@ const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
   EtcdSnapshot: 'etcdsnapshots',
   EtcdSnapshotSchedule: 'etcdsnapshotschedules',
   EtcdRestore: 'etcdrestores',
+  EtcdUser: 'etcdusers',
 };
 
 /** The API server replaces a message longer than 5 KiB with "failed expression". */
@@ -49,7 +50,8 @@ const byLabel = (operator: 'Exists' | 'DoesNotExist', requests: Requests): Reque
 /**
  * Divides the requests that can violate a limit. Only users send those in `users`, which fail closed. The operator also
  * sends those in `managed`, which fail open and so need a second check: the function for an EtcdCluster, and
- * {@link labelGuard} for the others. The specs of EtcdSnapshots and EtcdRestores are immutable.
+ * {@link labelGuard} for snapshots and schedules. The update of an EtcdUser has none. The specs of EtcdSnapshots and
+ * EtcdRestores are immutable.
  */
 const REQUESTS: { readonly [Kind in LimitedKind]: { readonly users: Requests; readonly managed?: Requests } } = {
   EtcdCluster: { users: CREATES, managed: { operations: ['UPDATE'] } },
@@ -57,6 +59,7 @@ const REQUESTS: { readonly [Kind in LimitedKind]: { readonly users: Requests; re
   EtcdSnapshot: { users: byLabel('DoesNotExist', CREATES), managed: byLabel('Exists', CREATES) },
   EtcdSnapshotSchedule: { users: byLabel('DoesNotExist', WRITES), managed: byLabel('Exists', WRITES) },
   EtcdRestore: { users: CREATES },
+  EtcdUser: { users: CREATES, managed: { operations: ['UPDATE'] } },
 };
 
 const NAMES = {

@@ -18,7 +18,14 @@ import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import { matchExpression, STRUCTURES, type Structure } from './patterns.ts';
 
 /** The kinds that limits apply to. `kubectl scale` and autoscalers write a `Scale` instead of an EtcdCluster. */
-export const LIMITED_KINDS = ['EtcdCluster', 'Scale', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'] as const;
+export const LIMITED_KINDS = [
+  'EtcdCluster',
+  'Scale',
+  'EtcdSnapshot',
+  'EtcdSnapshotSchedule',
+  'EtcdRestore',
+  'EtcdUser',
+] as const;
 export type LimitedKind = (typeof LIMITED_KINDS)[number];
 
 /**
@@ -35,8 +42,9 @@ type Values = (spec: string, namespace: string) => string;
 type ByKind = { readonly [Kind in LimitedKind]?: Values };
 
 type Limit = {
-  /** How messages refer to the field. */
+  /** How messages refer to the field. A value that several fields can have is called by what it is. */
   readonly field: string;
+  readonly fieldByKind?: { readonly [Kind in LimitedKind]?: string };
   /** The form of the limit: allowed patterns, a maximum quantity, a version range, or all or nothing. */
   readonly allows: 'patterns' | 'quantity' | 'versions' | 'switch';
   /** For patterns, unless the values have no parts. */
@@ -205,6 +213,14 @@ const amountsOf =
       ),
     );
 
+const metadataKeys =
+  (...fields: readonly string[]): Values =>
+  (spec) =>
+    fields
+      .flatMap((field) => ['labels', 'annotations'].map((part) => `${field}.?${part}`))
+      .map((map) => `${spec}.?${map}.orValue({}).map(key, key)`)
+      .join(' + ');
+
 export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   versions: { field: 'spec.version', allows: 'versions', values: cluster((spec) => presentValues(`${spec}.?version`)) },
   replicas: {
@@ -217,7 +233,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     },
   },
   storageSize: {
-    field: 'spec.storage.size',
+    field: 'volume size',
     allows: 'quantity',
     values: cluster((spec) =>
       presentValues(
@@ -228,17 +244,17 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     ),
   },
   memory: {
-    field: 'spec.resources memory',
+    field: 'memory request or limit',
     allows: 'quantity',
     values: cluster(amountsOf('memory')),
   },
   cpu: {
-    field: 'spec.resources cpu',
+    field: 'CPU request or limit',
     allows: 'quantity',
     values: cluster(amountsOf('cpu')),
   },
   storageClasses: {
-    field: 'spec.storage.storageClassName',
+    field: 'StorageClass',
     allows: 'patterns',
     values: cluster((spec) =>
       presentValues(`${spec}.?storage.?storageClassName`, `${spec}.?helperPods.?proofVolume.?storageClassName`),
@@ -277,14 +293,10 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   },
   metadata: {
     field: 'spec.podMetadata or spec.additionalMetadata key',
+    fieldByKind: { EtcdUser: 'spec.secret label or annotation' },
     allows: 'patterns',
     structure: STRUCTURES.path,
-    values: cluster((spec) =>
-      ['additionalMetadata', 'podMetadata']
-        .flatMap((field) => ['labels', 'annotations'].map((part) => `${field}.?${part}`))
-        .map((map) => `${spec}.?${map}.orValue({}).map(key, key)`)
-        .join(' + '),
-    ),
+    values: { EtcdCluster: metadataKeys('additionalMetadata', 'podMetadata'), EtcdUser: metadataKeys('secret') },
   },
   issuers: {
     field: 'spec.tls issuer',
@@ -380,7 +392,8 @@ export type CelVariables = {
  * apply to the kind.
  */
 export const violationsExpression = (name: LimitName, kind: LimitedKind, names: CelVariables): string | undefined => {
-  const { field, allows, structure, values: byKind } = LIMITS[name];
+  const { fieldByKind, allows, structure, values: byKind } = LIMITS[name];
+  const field = fieldByKind?.[kind] ?? LIMITS[name].field;
   const values = byKind[kind];
   if (values === undefined) return undefined;
   const limit = `${names.limits}.${name}`;

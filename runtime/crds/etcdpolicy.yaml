@@ -814,7 +814,7 @@ spec:
                     metadata:
                       type: array
                       maxItems: 32
-                      description: Label and annotation keys allowed in additionalMetadata and podMetadata.
+                      description: Label and annotation keys allowed in additionalMetadata, podMetadata and the secret of an EtcdUser.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     issuers:
                       type: array

@@ -303,6 +303,31 @@ describe('the function and the API server agree', () => {
     }
   });
 
+  test('on the labels and annotations of the Secret of an EtcdUser', async () => {
+    const limits = { metadata: ['team'] };
+    await enforce(policy('random', { limits }));
+    const spec = (secret: object) => ({ clusterRef: { name: 'demo' }, permissions: [{ prefix: '/a/' }], secret });
+    const user = (secret: object) => ({ ...etcdCluster({}), kind: 'EtcdUser', spec: spec(secret) });
+    const was = { labels: { 'old.example/key': 'a' } };
+    const { body } = await server.request('POST', `${OBJECTS}/etcdusers`, user(was), CROSSPLANE);
+    const update = (secret: object) =>
+      server.request(
+        'PUT',
+        `${OBJECTS}/etcdusers/${body.metadata.name}?dryRun=All`,
+        { ...body, spec: spec(secret) },
+        USER,
+      );
+    const copied = { annotations: { 'reflector.example/allowed': 'true' } };
+    for (const send of [() => dryRunCreate(user(copied), 'etcdusers'), () => update(copied)])
+      await eventually('the policy applies', async () =>
+        assert.match((await send()).body.message, /spec\.secret label/),
+      );
+    for (const secret of [{}, was, copied, { labels: { team: 'a' } }]) {
+      await compare(limits, 'EtcdUser', spec(secret), {}, await dryRunCreate(user(secret), 'etcdusers'));
+      await compare(limits, 'EtcdUser', spec(secret), spec(was), await update(secret));
+    }
+  });
+
   test('on snapshots, schedules and restores', async () => {
     const limits = {
       storeIdentities: ['Secret'],

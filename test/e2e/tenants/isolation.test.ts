@@ -30,7 +30,7 @@ test(
   "a tenant cannot run its own Pod, forge a status, select an older revision, or use another's identity",
   inNamespace('tenant', async (ns) => {
     const tenant = await createTenant(ns);
-    await tenant.apply(one());
+    await tenant.apply(one({ backup: { destination: { pvc: { claimName: 'backups' } } } }));
     await ready(ns, 'demo');
     const member = await getMember(ns, 'demo-0');
     const attempts: readonly (readonly [string, readonly string[], RegExp, string?])[] = [
@@ -67,6 +67,29 @@ test(
           '{"spec":{"crossplane":{"compositionUpdatePolicy":"Manual","compositionRevisionRef":{"name":"old"}}}}',
         ],
         /remove spec\.crossplane/,
+      ],
+      [
+        'keep policies away by pausing Crossplane',
+        ['annotate', 'etcdcluster', 'demo', 'crossplane.io/paused=true'],
+        /keeps policies from this cluster/,
+      ],
+      [
+        'keep policies away with a reference that Crossplane cannot follow',
+        [
+          ...['patch', 'etcdcluster', 'demo', '--type=json', '-p'],
+          '[{"op":"add","path":"/spec/crossplane/resourceRefs/-","value":{"apiVersion":"v1","kind":"Secret","name":"x"}}]',
+        ],
+        /only Crossplane adds to spec\.crossplane\.resourceRefs/,
+      ],
+      [
+        'suspend the generated schedule',
+        ['patch', 'etcdsnapshotschedule', 'demo', '--type=merge', '-p', '{"spec":{"suspend":true}}'],
+        /only Crossplane writes this spec/,
+      ],
+      [
+        'take the generated schedule from its cluster',
+        ['patch', 'etcdsnapshotschedule', 'demo', '--type=merge', '-p', '{"metadata":{"ownerReferences":null}}'],
+        /the finalizers and owners of this object/,
       ],
       [
         'take over the etcd cluster of another team in the namespace',
