@@ -64,6 +64,16 @@ test(`etcd ${OLDEST}: a preview, both modes, leases, a compaction and the quota`
   await run(source, { prefixes, mode: 'Exact', confirm });
   assert.deepEqual(await read(lab, '/a/'), { ...restored, '/a/edited': 'old' });
 
+  // A plain Put of this value fits etcd's request limit, but not a transaction that also compares the key.
+  const large = `/c/${'k'.repeat(1_000)}`;
+  await client.put(large, 'x'.repeat(1.5 * 2 ** 20 - 1_500));
+  const withLarge = { revision: String(await client.put('/c/later', 'old')) };
+  await etcd3.delete().prefix('/c/');
+  await archiver.reaches(await revisionOf(lab));
+  const partly = await run(withLarge, { prefixes: ['/c/'], confirm: await confirmation(lab) });
+  assert.match(partly.done ? '' : partly.message, /all other keys are restored.*maxRequestBytes.*: \.\.\.kkk/);
+  assert.deepEqual(await read(lab, '/c/'), { '/c/later': 'old' });
+
   await archiver.stop();
   await client.put('/b/unarchived', '');
   await client.compact(await client.put('/b/unarchived', ''));

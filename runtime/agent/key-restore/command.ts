@@ -20,7 +20,7 @@ import { readRequest } from '../read-request.ts';
 import { explainUnreadable, loadSourceKeys } from '../restore/fetch-snapshot.ts';
 import { Unrestorable } from '../restore/unrestorable.ts';
 import { ChangedKeys, HistoryLost } from './changed-keys.ts';
-import { compareKeys } from './compare-keys.ts';
+import { compareKeys, KeysTooLarge } from './compare-keys.ts';
 import { Members, Refused } from './members.ts';
 import { readSourceKeys } from './source-keys.ts';
 
@@ -101,7 +101,7 @@ const explain = (error: unknown): { readonly report: KeysReport; readonly isPerm
   const message = (error instanceof Error ? error.message : String(error)).slice(0, 1_000);
   const report = { done: false, reason: 'RestoreFailed', message } as const;
   if (error instanceof Refused) return { report: { ...report, reason: 'RestoreRefused' }, isPermanent: true };
-  if (error instanceof HistoryLost) return { report, isPermanent: true };
+  if (error instanceof HistoryLost || error instanceof KeysTooLarge) return { report, isPermanent: true };
   if (error instanceof DatabaseDamaged) return { report: { ...report, reason: 'SnapshotDamaged' }, isPermanent: true };
   if (error instanceof StoreError)
     return {

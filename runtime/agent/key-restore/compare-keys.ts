@@ -1,7 +1,7 @@
 /** Compares the selected keys with the cluster in batches, and writes the differences if asked to. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { KeySelection } from '../../../api/backup/keys.ts';
-import { decideKey, isWrite, Tally } from '../../core/key-restore/outcome.ts';
+import { decideKey, isWrite, printable, Tally } from '../../core/key-restore/outcome.ts';
 import { type Selector, successor } from '../../core/key-restore/selection.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import type { KeyRange, StoredKey } from '../../ports/etcd-keys.ts';
@@ -15,6 +15,7 @@ const MAX_BATCH_BYTES = 256 * 1024;
 const LISTED_KEYS = 990;
 /** The pause after a transaction, as a multiple of its duration, so that most writes of other clients wait for none. */
 const PAUSE_FACTOR = 3;
+const MAX_NAMED_KEYS = 5;
 
 export type Comparison = {
   readonly members: Members;
@@ -109,27 +110,43 @@ const tryBatch = async (c: Comparison, batch: readonly Item[], tally: Tally, wri
 /** Each conflict takes a key out of the batch, so only an error that keeps recurring needs more attempts. */
 const MAX_ATTEMPTS = 2 * MAX_BATCH_KEYS;
 
-const runBatch = async (c: Comparison, batch: readonly Item[], tally: Tally, writes: boolean): Promise<void> => {
+/** Returns the keys that are too large even on their own. */
+const runBatch = async (c: Comparison, batch: readonly Item[], tally: Tally, writes: boolean): Promise<Buffer[]> => {
   try {
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) if (await tryBatch(c, batch, tally, writes)) return;
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) if (await tryBatch(c, batch, tally, writes)) return [];
   } catch (error) {
     // The values in the cluster are too large for one response, or the request exceeds a lowered limit.
     const isTooLarge = error instanceof EtcdError && ['BrokenAnswer', 'InvalidRequest'].includes(error.reason);
-    if (!isTooLarge || batch.length === 1) throw error;
-    await runBatch(c, batch.slice(0, batch.length >> 1), tally, writes);
-    return runBatch(c, batch.slice(batch.length >> 1), tally, writes);
+    if (!isTooLarge || (batch.length === 1 && error.reason !== 'InvalidRequest')) throw error;
+    if (batch.length === 1) return batch.map(({ key }) => key);
+    const first = await runBatch(c, batch.slice(0, batch.length >> 1), tally, writes);
+    return [...first, ...(await runBatch(c, batch.slice(batch.length >> 1), tally, writes))];
   }
   throw new Error(`etcd did not accept a transaction in ${MAX_ATTEMPTS} attempts`);
 };
 
+/** A value that just fitted a plain Put does not fit a transaction, which also has to compare its key. */
+export class KeysTooLarge extends Error {
+  override readonly name = 'KeysTooLarge';
+
+  constructor(keys: readonly Buffer[]) {
+    const named = keys.slice(0, MAX_NAMED_KEYS).map(printable).join(', ');
+    super(
+      `all other keys are restored, but ${keys.length} exceed etcd's request limit; raise options.maxRequestBytes and restore them again: ${named}`,
+    );
+  }
+}
+
 /** @param onWritten makes it write, and receives the bytes of the source that are done */
 export const compareKeys = async (c: Comparison, onWritten?: (bytes: number) => void): Promise<Tally['result']> => {
   const tally = new Tally();
+  const tooLarge: Buffer[] = [];
   let bytes = 0;
   for await (const batch of listBatches(c)) {
-    await runBatch(c, batch, tally, onWritten !== undefined);
+    tooLarge.push(...(await runBatch(c, batch, tally, onWritten !== undefined)));
     for (const { sizeBytes } of batch) bytes += sizeBytes;
     onWritten?.(bytes);
   }
+  if (tooLarge.length > 0) throw new KeysTooLarge(tooLarge);
   return tally.result;
 };

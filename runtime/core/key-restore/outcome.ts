@@ -37,7 +37,7 @@ const SAMPLES_PER_OUTCOME = 3;
 const MAX_SAMPLE_LENGTH = 100;
 
 /** Printable ASCII, in which different keys look different. The end of a long key is kept, where keys differ most. */
-const printable = (key: Buffer): string => {
+export const printable = (key: Buffer): string => {
   const text = key
     .subarray(-MAX_SAMPLE_LENGTH)
     .toString('latin1')
