@@ -53,6 +53,17 @@ const revert = (ns: TestNamespace, { change }: BadCommit, original: object) =>
 const isReady = ({ status }: Awaited<ReturnType<typeof podsOf>>[number]) =>
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
 
+/** A member in memory that cannot move keeps running while the kubelet refuses its new requests. */
+const isResizeRefused = ({ status }: Awaited<ReturnType<typeof podsOf>>[number]) =>
+  status?.conditions?.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible') === true;
+
+/** The function adds the size of an in-memory volume to the limit in the spec, so only a patch can make it too low. */
+const forMemory = (bad: BadCommit): BadCommit => {
+  const { resources } = ('spec' in bad.change ? bad.change.spec : {}) as { resources?: { limits?: object } };
+  const patch = { op: 'replace', path: '/spec/template/spec/containers/0/resources', value: resources };
+  return resources?.limits === undefined ? bad : { ...bad, change: { patch } };
+};
+
 /** Waits until the cluster is Stalled and has all its members, none of which has the new settings. */
 const untilBack = (ns: TestNamespace, replicas: number, deadlineMs: number) =>
   eventually(
@@ -60,7 +71,9 @@ const untilBack = (ns: TestNamespace, replicas: number, deadlineMs: number) =>
     async () => {
       const [{ status }, pods] = await Promise.all([getQuorum(ns, 'demo'), podsOf(ns, 'demo')]);
       const stalled = status?.conditions?.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
-      const hashes = pods.map(({ metadata }) => metadata.annotations?.[ANNOTATIONS.restart]);
+      const hashes = pods.flatMap((pod) =>
+        isResizeRefused(pod) ? [] : pod.metadata.annotations?.[ANNOTATIONS.restart],
+      );
       const isWhole =
         pods.length === replicas &&
         pods.every((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined) &&
@@ -93,14 +106,14 @@ const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: Bad
   const uids = uidsOf(await podsOf(ns, 'demo'));
   await using writes = await writer(ns, 'demo', 250, 3_000);
   const started = performance.now();
-  await commit(ns, bad);
-  if (isPodLost) await loseHealthyPod(ns);
-  const deadlineMs = bad.found === 'placement' && isInMemory ? SEVEN_MINUTES : THREE_MINUTES;
-  const { reason, message = '' } = await untilBack(ns, replicas, deadlineMs);
-  const seconds = Math.round((performance.now() - started) / 1_000);
-  const { lost, failed, longestGapMs } = await writes.stop();
-  t.diagnostic(`${reason} after ${seconds} s, ${failed} failed writes, longest gap ${longestGapMs} ms`);
   try {
+    await commit(ns, bad);
+    if (isPodLost) await loseHealthyPod(ns);
+    const deadlineMs = bad.found === 'placement' && isInMemory ? SEVEN_MINUTES : THREE_MINUTES;
+    const { reason, message = '' } = await untilBack(ns, replicas, deadlineMs);
+    const seconds = Math.round((performance.now() - started) / 1_000);
+    const { lost, failed, longestGapMs } = await writes.stop();
+    t.diagnostic(`${reason} after ${seconds} s, ${failed} failed writes, longest gap ${longestGapMs} ms`);
     if (reason === 'RolloutFailed')
       assert.ok(message.includes(bad.field) && bad.causes.some((cause) => message.includes(cause)), message);
     else assert.equal(reason, isInMemory && replicas === 1 ? 'RolloutHeld' : 'Unschedulable', message);
@@ -134,7 +147,13 @@ describe('a bad commit', { concurrency: true, skip }, () => {
           await ready(ns, 'demo', { deadlineMs: THREE_MINUTES });
           for (const [i, bad] of BAD_COMMITS.entries()) {
             await t.test(`${bad.name}${losesPod(i, replicas, isInMemory) ? ', and a Pod is lost' : ''}`, (own) =>
-              survive(ns, own, { replicas, isInMemory }, bad, losesPod(i, replicas, isInMemory)),
+              survive(
+                ns,
+                own,
+                { replicas, isInMemory },
+                isInMemory ? forMemory(bad) : bad,
+                losesPod(i, replicas, isInMemory),
+              ),
             );
           }
         }),

@@ -166,7 +166,7 @@ it(
 );
 
 it(
-  'reverts an expansion that no driver performs, and keeps a quota that the data may already use',
+  'reverts an expansion that no driver performs, and never raises the quota for it',
   withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
     const quota = (): number =>
       Number(/quota-backend-bytes: (\d+)/.exec(harness.podOf(0).metadata.annotations?.[ANNOTATIONS.config] ?? '')?.[1]);
@@ -175,11 +175,10 @@ it(
     harness.edit({ storage: { size: '2Gi' }, priorityClassName: 'high' });
     await harness.advance(400_000);
     assert.equal(condition(harness, 'Stalled')?.reason, 'VolumeNotGrown');
-    const raised = quota();
-    assert.ok(raised > first);
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['high', first]);
     await revertExpansion(harness);
     harness.edit({ priorityClassName: 'higher' });
     await harness.settled();
-    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['higher', raised]);
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['higher', first]);
   }),
 );
