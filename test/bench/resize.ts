@@ -12,7 +12,6 @@ import {
   onlyLocal,
   publishEarlierRelease,
   publishThisCommit,
-  RELEASE_BEFORE,
   runningImages,
 } from '../acceptance/releases.ts';
 import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
@@ -76,15 +75,18 @@ const timeRelease = async (ns: TestNamespace, chart: readonly string[]): Promise
   return changes.map(({ seconds }) => median(seconds));
 };
 
+/** The release that the goals were set against. */
+const BASELINE = 'cf96cb24';
+
 export const benchResize = async (): Promise<Measurement[]> => {
   assert.equal(onlyLocal.skip, false, 'the resize benchmark runs only on the local cluster');
   const ns = await freshCluster();
-  const before = await timeRelease(ns, await publishEarlierRelease(RELEASE_BEFORE));
+  const before = await timeRelease(ns, await publishEarlierRelease(BASELINE));
   const after = await timeRelease(ns, await publishThisCommit());
   return CHANGES.flatMap(({ from, to, goal, was }, index) => {
     const [old = Number.NaN, value = Number.NaN] = [before[index], after[index]];
     return [
-      { what: `${from} → ${to}, ${RELEASE_BEFORE}`, value: old, unit: 's' },
+      { what: `${from} → ${to}, ${BASELINE}`, value: old, unit: 's' },
       { what: `${from} → ${to}, this commit`, value, unit: 's', budget: goal },
       { what: `${from} → ${to}, ratio`, value: value / old, unit: '×', budget: goal / was },
     ];
