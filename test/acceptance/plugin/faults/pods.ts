@@ -50,7 +50,7 @@ export const podFaults: Faults = {
       /Insufficient\s+memory.*edit etcdcluster/s,
     )(context);
     // An autoscaler first gets five minutes to add a node.
-    await context.expectExplanation(/Unschedulable \(Degraded=True/, { deadlineMs: 480_000, everyMs: 15_000 });
+    await context.expectExplanation(/Unschedulable \(Stalled=True/, { deadlineMs: 480_000, everyMs: 15_000 });
   },
   'etcd hangs': async ({ ns, expectExplanation: explains }) => {
     const { pod } = await createClusterAndPickFollower(ns);
