@@ -60,7 +60,7 @@ const isResizeRefused = ({ status }: Awaited<ReturnType<typeof podsOf>>[number])
 /** The function adds the size of an in-memory volume to the limit in the spec, so only a patch can make it too low. */
 const forMemory = (bad: BadCommit): BadCommit => {
   const { resources } = ('spec' in bad.change ? bad.change.spec : {}) as { resources?: { limits?: object } };
-  const patch = { op: 'replace', path: '/spec/template/spec/containers/0/resources', value: resources };
+  const patch = { op: 'replace', path: '/spec/template/spec/containers/0/resources', value: resources } as const;
   return resources?.limits === undefined ? bad : { ...bad, change: { patch } };
 };
 

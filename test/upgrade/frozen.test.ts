@@ -29,7 +29,8 @@ const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): obje
 const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
 
 test('the frozen releases exist', () => {
-  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6']) assert.ok(files.includes(`${commit}.jsonl`), commit);
+  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6'])
+    assert.ok(files.includes(`${commit}.jsonl`), commit);
 });
 
 for (const file of files) {
