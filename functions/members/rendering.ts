@@ -60,7 +60,7 @@ export const chooseRendering = (
     quota === undefined || !(isForeign || mayExceedQuota(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => toRecord(rendering).pod === rendering.pod;
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
-  // After a reverted expansion, the data may already exceed the quota of the smaller size, so a quota is never lowered.
+  // A quota is never lowered, because the data may already use it. Earlier releases raised it before the volumes grew.
   const floor = hasBootstrapped(request, cluster) === 'yes' ? (existing?.current.quota ?? 0) : 0;
   const fitting = derivedQuota(request, cluster);
   const derived = omitUndefined({ quota: fitting === undefined ? undefined : Math.max(fitting, floor) });

@@ -165,20 +165,34 @@ it(
   }),
 );
 
+const quotaOf = (harness: Harness): number =>
+  Number(/quota-backend-bytes: (\d+)/.exec(harness.podOf(0).metadata.annotations?.[ANNOTATIONS.config] ?? '')?.[1]);
+
+it(
+  'keeps a quota that the data may already use, although the volume is too small for it',
+  withCluster({ replicas: 1, storage: { size: '2Gi' } }, async (harness) => {
+    const first = quotaOf(harness);
+    driverReports(harness, '1Gi');
+    await harness.until((now) => now.etcdCluster?.status?.smallestVolumeSize === '1Gi', 'the volume is reported');
+    await revertExpansion(harness);
+    harness.edit({ priorityClassName: 'high' });
+    await harness.settled();
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quotaOf(harness)], ['high', first]);
+  }),
+);
+
 it(
   'reverts an expansion that no driver performs, and never raises the quota for it',
   withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
-    const quota = (): number =>
-      Number(/quota-backend-bytes: (\d+)/.exec(harness.podOf(0).metadata.annotations?.[ANNOTATIONS.config] ?? '')?.[1]);
-    const first = quota();
+    const first = quotaOf(harness);
     driverReports(harness, '1Gi');
     harness.edit({ storage: { size: '2Gi' }, priorityClassName: 'high' });
     await harness.advance(400_000);
     assert.equal(condition(harness, 'Stalled')?.reason, 'VolumeNotGrown');
-    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['high', first]);
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quotaOf(harness)], ['high', first]);
     await revertExpansion(harness);
     harness.edit({ priorityClassName: 'higher' });
     await harness.settled();
-    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quota()], ['higher', first]);
+    assert.deepEqual([harness.podOf(0).spec?.priorityClassName, quotaOf(harness)], ['higher', first]);
   }),
 );
