@@ -47,7 +47,7 @@ const MAX_REPEATS = 20;
 const REPEATED_STEP_REQUEUE_MS = 1_000;
 const REJECTED_REQUEUE_MS = 5_000;
 const MANUAL_ACTION_REQUEUE_MS = 15_000;
-const RARE_RETRY_MS = 300_000;
+const MAX_BACKOFF_MS = 300_000;
 
 /** How long a rule is reported to the planner as failed after its step failed. */
 const RULE_FAILURE_TTL_MS = 60_000;
@@ -183,6 +183,13 @@ const tryStep = async ({
   }
 };
 
+/** No watch reports that a quota was raised or that the user has freed space, so a rejected step has to be tried again. */
+const retryDelayMs = ({ step, clusterState }: Decision, { repeats }: ReconcileHistory): number => {
+  if (!traitsOf(step).backsOff) return REJECTED_REQUEUE_MS;
+  const limitMs = activeAlarms(clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : MAX_BACKOFF_MS;
+  return Math.min(limitMs, REJECTED_REQUEUE_MS * 1.5 ** repeats);
+};
+
 const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   const { ctx, decision, history, signal, fields } = planned;
   const { log } = ctx;
@@ -207,10 +214,7 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   if (outcome.was === 'early' && history.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
   if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
   const dueMs = await updateStatus(ctx, decision, history, signal, cause);
-  // No watch reports that the user has freed space, so an alarm has to be polled.
-  const rareMs = activeAlarms(decision.clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : RARE_RETRY_MS;
-  const refusedMs = traitsOf(step).retriesRarely ? rareMs : REJECTED_REQUEUE_MS;
-  const delayMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
+  const delayMs = outcome.was === 'early' ? outcome.recheckMs : retryDelayMs(decision, history);
   return {
     decision,
     outcome: outcome.was,

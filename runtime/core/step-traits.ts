@@ -19,8 +19,8 @@ type StepTraits<Do extends Step['do']> = {
    * continues it. Undefined if the handler sets its own timeout, as for rewriting a whole database.
    */
   readonly timeoutMs: number | undefined;
-  /** Whether a rejection will probably recur and holds up nothing else, so that the retry can wait for minutes. */
-  readonly retriesRarely: boolean;
+  /** Whether a rejection may last for days and holds up nothing else, so that the retries can slow down to minutes. */
+  readonly backsOff: boolean;
   /** Whether the step's own write to the EtcdQuorum counts as a status update, which delays the next non-urgent one. */
   readonly reportsStatus: boolean;
   /** Repeated and preparatory steps have no Event. */
@@ -33,7 +33,7 @@ type StepTraits<Do extends Step['do']> = {
 
 const DEFAULTS = {
   timeoutMs: 60_000,
-  retriesRarely: false,
+  backsOff: false,
   reportsStatus: false,
   event: () => undefined,
   isEventEssential: false,
@@ -54,7 +54,8 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   DeletePods: {
     ...DEFAULTS,
     event: events.deletePods,
-    successors: (s, { reason, pods }) => (reason === 'RollingOut' ? successorsOfRestart(s, pods[0]) : undefined),
+    successors: (s, { reason, pods }) =>
+      reason === 'RollingOut' || reason === 'Defragmenting' ? successorsOfRestart(s, pods[0]) : undefined,
   },
 
   ForgetRecord: DEFAULTS,
@@ -105,7 +106,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   RecordGrowth: { ...DEFAULTS, reportsStatus: true, event: events.recordGrowth },
   UpdatePeer: DEFAULTS,
   Downgrade: { ...DEFAULTS, event: events.downgrade },
-  GrowVolumes: { ...DEFAULTS, retriesRarely: true },
+  GrowVolumes: { ...DEFAULTS, backsOff: true },
 
   Defragment: { ...DEFAULTS, timeoutMs: undefined, event: events.defragment },
   RecordDefrag: DEFAULTS,

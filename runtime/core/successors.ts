@@ -157,6 +157,9 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Succes
     const records = { surge: withNoRoom(s, surge, refusal.message) };
     return { do: 'RecordSurge', why: `there is no room for one more member: ${refusal.message}`, records };
   }
+  // A defragmentation can do without the restart.
+  if (step.do === 'DeletePods' && step.reason === 'Defragmenting')
+    return { do: 'DivertClients', pods: step.pods, away: true };
   switch (step.do) {
     case 'EndOperation': {
       // The next reconcile plans the rejected operation separately and reports the rejection.

@@ -109,7 +109,7 @@ export const describeStep = (step: Step): string => {
     case 'Adopt':
       return `Adopt for ${step.clusterUID}`;
     case 'OpenToClients':
-      return `OpenToClients ${step.pods.map(({ name, memberID }) => `${name}(${memberID})`).join(' ')}`;
+      return `OpenToClients ${step.pods.map(({ name, memberID, diverted }) => `${name}(${memberID})${diverted ? ' diverted' : ''}`).join(' ')}`;
     case 'Configure':
     case 'CloseToClients':
       return `${step.do} ${names(step.pods)}: ${step.why}`;

@@ -4,7 +4,7 @@
  */
 
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
-import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE_VOTER } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
@@ -108,7 +108,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
     if (!annotated) return;
   }
   await patchPod(stepCtx, pod, {
-    labels: { [LABELS.role]: ROLE_VOTER },
+    labels: { [LABELS.role]: pod.diverted === true ? ROLE_DIVERTED : ROLE_VOTER },
     annotations: { [ANNOTATIONS.verifiedContainer]: pod.container },
   });
 };

@@ -3,9 +3,11 @@
  * over the member's leadership and clients. See docs/design/rollouts.md#expensive-work.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { Reason } from '../../../api/reasons.ts';
 import type { Observed } from './observed.ts';
+import { STARTING_RECHECK_MS, wait } from './rule.ts';
 import { isAvoided } from './slow-members.ts';
-import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from './state.ts';
+import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, majority, type Slot } from './state.ts';
 import type { Step } from './steps.ts';
 
 export type Transfers = Pick<Observed, 'snapshotting' | 'takingBase'>;
@@ -48,8 +50,36 @@ export const handOver = (s: ClusterState, target: Voter, voters: readonly Voter[
   return { do: 'MoveLeader', from: target.id, to, ...(why === undefined ? {} : { why }) };
 };
 
+/**
+ * Holds a restart until every member follows the leader. While DNS caches hold a restarted member's old address, it may
+ * reach the former leader but not the new one.
+ */
+export const waitForFollowers = (s: ClusterState, reason: Reason): Step | undefined => {
+  const cutOff = s.occupied.find(({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== s.leaderID);
+  return cutOff && wait(reason, `${cutOff.member.name} does not follow the current leader yet`, STARTING_RECHECK_MS);
+};
+
 /** Whether this Pod can leave the client Service, because another member takes its new clients. */
 export const canDivert = (s: ClusterState, uid: string): boolean => {
   const open = s.occupied.filter(({ serving, pod }) => serving && pod?.diverted !== true);
   return open.length > 1 && open.some(({ pod }) => pod?.uid === uid);
+};
+
+export const isBeingDefragmented = ({ observed }: ClusterState, { member }: Slot): boolean =>
+  (observed.defrags ?? []).some(
+    ({ status }) =>
+      status.phase === 'Running' &&
+      status.members?.some(({ name, reason }) => name === member.name && reason === 'InProgress'),
+  );
+
+/** Whether the member gets no clients for now, because it is next and the others have a quorum and take them. */
+export const staysDiverted = (s: ClusterState, slot: Slot): boolean => {
+  const others = s.occupied.filter((other) => other !== slot);
+  return (
+    isBeingDefragmented(s, slot) &&
+    !isSuspended(s) &&
+    others.length >= majority(s.occupied.length) &&
+    others.every(({ serving }) => serving) &&
+    others.some(({ pod }) => pod?.diverted !== true)
+  );
 };

@@ -193,6 +193,8 @@ export type Step =
         readonly memberID: string;
         readonly revision: bigint;
         readonly volume: string | undefined;
+        /** The Pod counts as serving, but stays out of the client Service for now. */
+        readonly diverted?: boolean;
       })[];
     }
   /** Removes Pods from the client Service because their identity is not verified for this container start. */

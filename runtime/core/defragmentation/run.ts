@@ -12,6 +12,7 @@ import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Measured, measureVoters } from '../repair/space.ts';
+import { closeConnections } from './connections.ts';
 import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
 import { exceedsThreshold } from './threshold.ts';
 
@@ -77,7 +78,8 @@ const defragmentMember = (
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   const why = `${member.name} is about to be defragmented and will not respond during that time`;
   return (
-    handOver(s, target, all, why) ?? {
+    handOver(s, target, all, why) ??
+    closeConnections(s, target.slot) ?? {
       do: 'DefragmentAsked',
       defrag,
       target: member.name,

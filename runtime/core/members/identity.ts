@@ -4,6 +4,7 @@
  */
 
 import { incarnationName } from '../../../api/names.ts';
+import { staysDiverted } from '../cluster/maintenance.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
@@ -181,7 +182,8 @@ export const openToClients: Rule<Bootstrapped> = {
   evaluate: (s) => {
     if (mayBeBehindBackups(s)) return undefined;
     const intact = s.occupied.filter((slot) => !hasWrongData(s, slot));
-    const pods = intact.flatMap(({ pod, entry, identity, memberID, volume }) => {
+    const pods = intact.flatMap((slot) => {
+      const { pod, entry, identity, memberID, volume } = slot;
       if (pod === undefined || pod.deleting || identity.is !== 'proven' || memberID === undefined) return [];
       if (!entry.known || entry.value === undefined || entry.value.isLearner) return [];
       if (pod.config === undefined || !isLocked(pod.config)) return [];
@@ -195,6 +197,7 @@ export const openToClients: Rule<Bootstrapped> = {
           memberID,
           revision: pod.etcd.value.revision,
           volume: volume?.name,
+          ...(staysDiverted(s, slot) ? { diverted: true } : {}),
         },
       ];
     });

@@ -4,6 +4,7 @@
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
+import { isBeingDefragmented } from '../cluster/maintenance.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
 import { activeSurge } from '../cluster/surge.ts';
@@ -102,6 +103,7 @@ const hasRejoined = (s: ClusterState, slot: Slot): boolean =>
 /** The phase that explains a single member's downtime, or undefined if it was not planned. */
 const plannedPhaseFor = (s: ClusterState, slot: Slot): Phase | undefined => {
   const { pod } = slot;
+  if (isBeingDefragmented(s, slot)) return 'Updating';
   if (pod?.deleting === true) {
     if (neededRestart(s, slot)) return 'Updating';
     // A drain cordons the node first. Any other terminating Pod was deleted by a user or evicted under node pressure.

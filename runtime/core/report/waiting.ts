@@ -4,6 +4,7 @@ import { hasTrait } from '../../../api/reason-traits.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
+import { isBeingDefragmented } from '../cluster/maintenance.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
 import { expiredInUse } from '../cluster/trust.ts';
@@ -159,7 +160,10 @@ const countOutdated = ({ quorum, occupied }: ClusterState): number =>
  */
 const rolloutProgress = (s: ClusterState): Cause => {
   const { occupied, quorum } = withoutStandIn(s);
+  const restarting = occupied.find((slot) => isBeingDefragmented(s, slot))?.member.name;
   if (countOutdated(s) === 0) {
+    if (restarting !== undefined)
+      return { reason: 'Defragmenting', message: `${restarting} is out of service for its defragmentation` };
     const change = currentCaRotation(s);
     if (change !== undefined) return { reason: 'CaChanging', message: describeCaRotation(change) };
     // While the last member restarts, the rotation is no longer visible on any running member.

@@ -1,4 +1,6 @@
 /** Keeps leadership and new clients away from slow members. */
+
+import { staysDiverted } from '../cluster/maintenance.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
@@ -12,14 +14,15 @@ const dispensable = (s: ClusterState): readonly Slot[] => {
   return others.length >= majority(s.occupied.length) && others.every(({ serving }) => serving) ? slow : [];
 };
 
-/** Also cleans up after a controller that stopped in the middle of a defragmentation. */
+/** Returns a member to the client Service once it is neither slow nor about to be defragmented. */
 export const returnToClients: Rule = {
   whileSuspended: 'act',
   evaluate: (s) => {
     // A restore or recovery closes and opens the members itself.
     if (isReplacingData(s.quorum?.status)) return undefined;
     const diverted = s.occupied.filter(({ pod }) => pod?.diverted === true && !pod.deleting);
-    const staying = diverted.length === 0 ? [] : dispensable(s);
+    if (diverted.length === 0) return undefined;
+    const staying = [...dispensable(s), ...diverted.filter((slot) => staysDiverted(s, slot))];
     const pods = diverted.flatMap((slot) => (slot.pod === undefined || staying.includes(slot) ? [] : named(slot.pod)));
     return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: false };
   },

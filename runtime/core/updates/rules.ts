@@ -1,7 +1,7 @@
 /** The rules that apply spec changes to members. */
 
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
-import { mustNotLead } from '../cluster/maintenance.ts';
+import { mustNotLead, waitForFollowers } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
@@ -63,12 +63,7 @@ export const rollOut: Rule<Listed> = {
     if (isMigrating(s, spec.version)) {
       return wait('RollingOut', `etcd has not finished the upgrade to ${minorOf(runs)} yet`, STARTING_RECHECK_MS);
     }
-    // While DNS caches hold a restarted member's old address, it may reach the former leader but not the new one.
-    const cutOff = s.occupied.find(({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== s.leaderID);
-    if (cutOff !== undefined) {
-      return wait('RollingOut', `${cutOff.member.name} does not follow the current leader yet`, STARTING_RECHECK_MS);
-    }
-    const first = beforeRestart(s, slot);
+    const first = waitForFollowers(s, 'RollingOut') ?? beforeRestart(s, slot);
     if (first !== undefined) return first;
     // After a switch to in-memory storage, the next Pod would not mount the volume.
     if (!slot.volatile && !slot.memory) {

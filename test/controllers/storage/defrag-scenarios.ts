@@ -1,8 +1,9 @@
 /** Scenarios in which a user requests defragmentation with an EtcdDefrag. */
 import assert from 'node:assert/strict';
 import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
-import { API_VERSION } from '../../../api/names.ts';
+import { API_VERSION, LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
 import { defragKind } from '../../../runtime/controllers/defragmentation/status.ts';
+import { KubeError } from '../../../runtime/ports/kube.ts';
 import type { Obj } from '../../fakes/fake-kube-store.ts';
 import { assertCanary, bootstrapped } from '../canary.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
@@ -32,7 +33,46 @@ const fragmented = async (harness: Harness): Promise<void> => {
   for (const { metadata } of harness.pods) harness.etcd.fragment(harness.kubelet.diskOf(metadata.name), GIB);
 };
 
+/** The fake counts these bytes as in use until the member is defragmented. */
+const large = async (harness: Harness): Promise<void> => {
+  await bootstrapped(harness, {});
+  for (const { metadata } of harness.pods)
+    harness.etcd.fragment(harness.kubelet.diskOf(metadata.name), GIB / 8n, { counted: false });
+};
+
+const rolesOf = ({ pods }: Harness): unknown[] => pods.map(({ metadata }) => metadata.labels?.[LABELS.role]).toSorted();
+
+/** Defragments all members, each while only it is out of the client Service. Returns how many have kept their Pod. */
+const defragmentAll = async (harness: Harness, rejectsPods = false): Promise<number> => {
+  const before = harness.pods.map(({ metadata }) => metadata.uid);
+  const roles: unknown[][] = [];
+  harness.intercept(({ what }, proceed) => {
+    if (what === 'defragment') roles.push(rolesOf(harness));
+    return rejectsPods && what === 'dry-run pods' ? Promise.reject(new KubeError('Forbidden', 'denied')) : proceed();
+  });
+  requestDefrag(harness, 'all', { rule: { all: true } });
+  await harness.until(reached('all', 'Complete'), 'the run is complete');
+  await harness.settled();
+  assert.deepEqual(roles, Array(3).fill([ROLE_DIVERTED, ROLE_VOTER, ROLE_VOTER]));
+  assert.deepEqual(rolesOf(harness), Array(3).fill(ROLE_VOTER));
+  return harness.pods.filter(({ metadata }) => before.includes(metadata.uid)).length;
+};
+
 export const defragScenarios: readonly Scenario[] = [
+  {
+    name: 'restarts each large member before its defragmentation, and gives it no clients in between',
+    setup: large,
+    run: async (harness) => assert.equal(await defragmentAll(harness), 0),
+    verify: assertCanary,
+    skipCrashes: true,
+  },
+  {
+    name: 'defragments large members without a restart if their new Pods would be rejected',
+    setup: large,
+    run: async (harness) => assert.equal(await defragmentAll(harness, true), 3),
+    verify: assertCanary,
+    skipCrashes: true,
+  },
   {
     name: 'defragments every member for an EtcdDefrag, queues the next one, and deletes the first after its TTL',
     setup: fragmented,

@@ -165,6 +165,17 @@ it(
   }),
 );
 
+it(
+  'expands the volume soon after a brief rejection',
+  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+    await failToExpand(harness);
+    await harness.advance(20_000);
+    harness.intercept(undefined);
+    await harness.advance(60_000);
+    assert.equal(harness.volumes[0]?.spec?.resources?.requests?.storage, '2Gi');
+  }),
+);
+
 const quotaOf = (harness: Harness): number =>
   Number(/quota-backend-bytes: (\d+)/.exec(harness.podOf(0).metadata.annotations?.[ANNOTATIONS.config] ?? '')?.[1]);
 
