@@ -86,15 +86,16 @@ test(
     await lab.s3.start();
     await blockedBy('StoreAccessDenied');
     await ns.apply(secret('s3', { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey }));
+    await blockedBy('SnapshotKeyMissing');
+    await ns.apply(secret('keys', { key: await readFile(lab.bench.path('keys/key'), 'utf8') }));
     await blockedBy('ArchiveOpen');
+    // An idle original keeps its successor waiting too, although that has its data by now.
     await pause(100_000);
     await blockedBy('ArchiveOpen');
-    assert.deepEqual(await volumesOf(ns, 'demo'), [], 'an idle original keeps its successor waiting too');
+    assert.equal((await volumesOf(ns, 'demo')).length, 1);
 
     await original.reaches(await lab.first.client.put('key', 'last'));
     await original.stop();
-    await blockedBy('SnapshotKeyMissing');
-    await ns.apply(secret('keys', { key: await readFile(lab.bench.path('keys/key'), 'utf8') }));
     await ready(ns, 'demo', SLOW);
     assert.equal(await read(ns, await anyMember(ns), 'key'), 'last');
   }),

@@ -83,9 +83,12 @@ describe('the search for backups', () => {
     await using d = await openDestination();
     const cluster = await archived(d);
     assert.equal((await d.search(RESTORE, () => d.claimOf(cluster).acquire())).reason, 'ArchiveOpen');
-    assert.equal((await d.search(RESTORE)).reason, 'ArchiveOpen');
+    const open = await d.search(RESTORE);
+    assert.equal(open.reason, 'ArchiveOpen');
     await d.mark(cluster, 'closed');
-    assert.equal((await d.search(RESTORE, assert.fail)).source?.revision, '2');
+    const { reason, source, bump } = await d.search(RESTORE, assert.fail);
+    assert.deepEqual([reason, source?.revision], [undefined, '2']);
+    assert.deepEqual([open.source, open.bump], [source, bump], 'what was restored meanwhile can be kept');
   });
 
   test('follows the parents, and asks at a fork', async () => {

@@ -147,14 +147,15 @@ export const search = async (request: SearchRequest, tools: SearchTools): Promis
   const start = decideStart(backups, request);
   if (start.from === 'undecided') return { reason: 'BackupExists', message: start.message };
   const reservation = await reserveRevisions(request, backups.histories, tools);
+  const report = toReport(start, backups, reservation, tools.store);
   if ('history' in start) {
     const { clusterID } = start.history;
     if (await isInUse(request, start.history, backups.lastActive.get(clusterID), reservation, tools)) {
-      const message = `cluster ${clusterID} has written to ${backups.archiveURI} within the last ${SILENCE_MS / 1_000} seconds, so it may still be running. Its data is restored once it has been paused, or has been silent for that long`;
-      return { reason: 'ArchiveOpen', message };
+      const message = `cluster ${clusterID} has written to ${backups.archiveURI} within the last ${SILENCE_MS / 1_000} seconds, so it may still be running. This cluster starts from its data once it has been paused, or has been silent for that long`;
+      return { ...report, reason: 'ArchiveOpen', message };
     }
   }
-  return toReport(start, backups, reservation, tools.store);
+  return report;
 };
 
 export const searchCommand = async (work: string, message: string): Promise<SearchReport> => {

@@ -1,6 +1,7 @@
 /** Runs the Pods that read a cluster's backup destinations, and records their combined result in the status. */
 
 import type { Reason } from '../../../api/reasons.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedSearchPod } from '../cluster/observed.ts';
@@ -55,6 +56,12 @@ const storesOf = ({ destination, second }: Backup, cluster: string): readonly Se
   }));
 };
 
+/** An original that keeps writing would otherwise have its data downloaded over and over. */
+const withoutMovingSource = (report: SearchReport, last: SearchReport | undefined): SearchReport =>
+  report.reason === 'ArchiveOpen' && last?.reason === 'ArchiveOpen' && !equalJson(report.source, last.source)
+    ? { reason: report.reason, message: report.message }
+    : report;
+
 const endSearch = (
   { quorum, clusterID }: Recorded,
   request: string,
@@ -62,13 +69,13 @@ const endSearch = (
   second?: ObservedSearchPod,
 ): Step => {
   const pods = second === undefined ? [first] : [first, second];
-  const { ancestors: _, ...report } =
-    second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
+  const last = searchResult(quorum, request);
+  const found = second === undefined ? reportOf(first) : combineReports(reportOf(first), reportOf(second));
+  const { ancestors: _, ...report } = withoutMovingSource(found, last);
   // A search that merely failed must not discard a volume that took hours to restore.
   const hasFailed =
     report.reason !== undefined && pods.some((pod) => seedResult(pod, readSearchReport).report === undefined);
-  const last = hasFailed ? searchResult(quorum, request) : undefined;
-  const kept = omitUndefined({ source: last?.source, bump: last?.bump });
+  const kept = hasFailed ? omitUndefined({ source: last?.source, bump: last?.bump }) : {};
   return {
     do: 'EndSearch',
     pods: pods.map(named),

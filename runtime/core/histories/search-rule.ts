@@ -12,6 +12,7 @@ import { currentSearch, searchFingerprint } from '../restore/initial-source.ts';
 import { formFromSnapshot } from '../restore/rules.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { requireSearch } from './run-search.ts';
+import { isProvisional } from './search.ts';
 
 /** The steps that commit the cluster to its data. The last one follows the seeding, which may have taken hours. */
 const COMMITTING_STEPS: readonly Step['do'][] = ['RecordAttempt', 'BeginRestore', 'AdvanceRestore'];
@@ -35,6 +36,7 @@ export const searchBackups: Rule<Unbootstrapped> = {
     if (last === undefined && isAttempting && ATTEMPT_STEPS.includes(next.do))
       return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: 'spec.backup has changed' };
     if (!COMMITTING_STEPS.includes(next.do)) return undefined;
+    if (next.do === 'BeginRestore' && isProvisional(last)) return undefined;
     return requireSearch(s, {
       backup,
       request: searchFingerprint(s.quorum),

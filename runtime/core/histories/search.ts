@@ -47,6 +47,10 @@ export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, '
 
 export const MAX_PARENTS = 16;
 
+/** Whether the source may be restored to a volume, although no member may start on it until the original is silent. */
+export const isProvisional = (report: Pick<SearchReport, 'reason' | 'source'> | undefined): boolean =>
+  report?.reason === 'ArchiveOpen' && report.source !== undefined;
+
 const readSourceFields = object({
   // The path must not leave the cluster's own directories.
   path: optional(matching(/^(_archive\/starts)?\/[^/$\p{Cc}\p{Cf}]{1,300}\.db$/u)),

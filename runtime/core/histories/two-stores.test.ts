@@ -86,3 +86,12 @@ test('a store that ends in a cluster which the other store has replaced only lag
   assert.equal(combineReports(after('4'), data(5, 'b2')).reason, 'BackupExists', 'it went on after it was replaced');
   assert.equal(combineReports(after(), data(5, 'c3')).reason, 'BackupExists');
 });
+
+test('while the original may be running, the newer data of both stores is the provisional source', () => {
+  const open = (report: SearchReport): SearchReport => ({ ...report, reason: 'ArchiveOpen' });
+  const final = { ...combineReports(data(5), data(9)), message: data(5).message };
+  assert.partialDeepStrictEqual(combineReports(open(data(5)), data(9)), open(final));
+  assert.partialDeepStrictEqual(combineReports(open(data(5)), open(data(9))), open(final));
+  for (const other of [failed('StoreUnreachable'), data(9, 'b2')])
+    assert.equal(combineReports(open(data(5)), other).source, undefined);
+});

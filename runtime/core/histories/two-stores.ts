@@ -1,7 +1,7 @@
 /** Combines the searches of a cluster's two backup destinations into one decision. */
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { maxRevision } from '../restore/in-place.ts';
-import { MAX_PARENTS, type SearchReport } from './search.ts';
+import { isProvisional, MAX_PARENTS, type SearchReport } from './search.ts';
 
 const hasBackups = ({ reason, source, parents }: SearchReport): boolean =>
   reason === 'BackupExists' || (parents ?? source?.clusterID) !== undefined;
@@ -53,14 +53,8 @@ export const withAdvice = (report: SearchReport, isSecond: boolean): SearchRepor
     ? report
     : { ...report, message: `${report.message.replace(/\.$/, '')}. ${isSecond ? ONLY_FIRST : ONLY_SECOND}` };
 
-/** Either store may be ahead, because each keeps working while the other is down. So both have to be read. */
-export const combineReports = (first: SearchReport, secondReport: SearchReport): SearchReport => {
-  const { source } = secondReport;
-  const second = source === undefined ? secondReport : { ...secondReport, source: { ...source, second: true } };
-  if (isLost(first, second)) return { ...second, message: `spec.backup.destination does not exist; ${second.message}` };
-  if (isLost(second, first)) return first;
-  if (first.reason !== undefined) return withAdvice(first, false);
-  if (second.reason !== undefined) return withAdvice(second, true);
+/** What a cluster starts from if both stores allow it to start. */
+const chooseNewer = (first: SearchReport, second: SearchReport): SearchReport => {
   const [chosen, other] = rank(second) > rank(first) ? [second, first] : [first, second];
   if (chosen.source?.clusterID !== undefined && other.parents?.some((tip) => !covers(chosen, tip))) {
     const found = `the first store ends with ${describeEnds(first)}, but the second with ${describeEnds(second)}`;
@@ -68,4 +62,17 @@ export const combineReports = (first: SearchReport, secondReport: SearchReport):
   }
   const both = [first, second];
   return { ...chosen, ...omitUndefined({ bump: mergeBumps(both, chosen), parents: mergeParents(both) }) };
+};
+
+/** Either store may be ahead, because each keeps working while the other is down. So both have to be read. */
+export const combineReports = (first: SearchReport, secondReport: SearchReport): SearchReport => {
+  const { source } = secondReport;
+  const second = source === undefined ? secondReport : { ...secondReport, source: { ...source, second: true } };
+  if (isLost(first, second)) return { ...second, message: `spec.backup.destination does not exist; ${second.message}` };
+  if (isLost(second, first)) return first;
+  const blocking = [first, second].find(({ reason }) => reason !== undefined);
+  if (blocking?.reason === undefined) return chooseNewer(first, second);
+  const { message } = withAdvice(blocking, blocking === second);
+  const isOnlyOpen = [first, second].every((one) => one.reason === undefined || isProvisional(one));
+  return { ...(isOnlyOpen ? chooseNewer(first, second) : {}), reason: blocking.reason, message };
 };

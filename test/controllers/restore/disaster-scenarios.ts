@@ -25,6 +25,8 @@ const found = (revision = '2'): SearchReport => ({
   parents: [{ clusterID: 'a1', revision }],
 });
 
+const stillOpen = (revision?: string): SearchReport => ({ ...found(revision), reason: 'ArchiveOpen' });
+
 const conditionOf = ({ quorum }: Harness, type: string): string => {
   const { status, reason } = quorum?.status?.conditions?.find((one) => one.type === type) ?? {};
   return `${status} ${reason}`;
@@ -140,6 +142,47 @@ export const disasterScenarios: readonly Scenario[] = [
       await harness.settled();
     },
     verify: assertRestored,
+  },
+  {
+    name: 'fills a volume while the original may be running, and starts a member on it only afterwards',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      harness.kubelet.setSearchResult(stillOpen());
+      harness.apply({ replicas: 1, backup });
+      await harness.advance(120_000);
+      assert.equal(conditionOf(harness, 'Ready'), 'False ArchiveOpen');
+      const filled = harness.volumes.map(({ metadata }) => metadata.uid);
+      assert.equal(filled.length, 1);
+      assert.equal(harness.quorum?.status?.operation?.step, 'filling');
+      harness.kubelet.setSearchResult(found());
+      await harness.settled();
+      assert.deepEqual(
+        harness.volumes.map(({ metadata }) => metadata.uid),
+        filled,
+      );
+    },
+    verify: assertRestored,
+  },
+  {
+    name: 'discards that volume if the original writes again, and fills no other until it is silent',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      harness.kubelet.setSearchResult(stillOpen('1'));
+      harness.apply({ replicas: 1, backup });
+      await harness.advance(60_000);
+      assert.equal(harness.volumes.length, 1);
+      harness.kubelet.setSearchResult(stillOpen('2'));
+      await harness.advance(120_000);
+      assert.deepEqual([conditionOf(harness, 'Ready'), harness.volumes], ['False ArchiveOpen', []]);
+      harness.kubelet.setSearchResult(found('2'));
+      await harness.settled();
+    },
+    verify: async (harness) => {
+      await assertRestored(harness);
+      assert.equal(harness.quorum?.status?.restored?.uri, `${URI}?revision=2&clusterID=a1`);
+    },
   },
   {
     name: 'searches again after a slow restore, and starts over if the backups have grown',
