@@ -17,6 +17,7 @@ import {
   type StoreErrorReason,
 } from '../../ports/snapshot-store.ts';
 import { rechunk } from '../rechunk.ts';
+import { steadyWriter } from './steady-writes.ts';
 
 const READ_BYTES = 1024 * 1024;
 /** Writes are batched because etcd sends 32 KiB chunks and each write costs a round trip to the Node.js thread pool. */
@@ -50,11 +51,6 @@ const withStoreErrors = async <T>(action: string, work: () => Promise<T>): Promi
   } catch (error) {
     throw toStoreError(error, action);
   }
-};
-
-const writeAll = async (file: FileHandle, bytes: Uint8Array): Promise<void> => {
-  // A full volume can cause a short write without an error. The next write then fails with the cause.
-  for (let from = 0; from < bytes.length; ) from += (await file.write(bytes, from)).bytesWritten;
 };
 
 /** `root` is the volume's mount path, and `name` is its name in URIs. */
@@ -155,11 +151,12 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     let writing: Promise<void> | undefined;
     try {
       file = await open(path, 'w', 0o640);
+      const append = steadyWriter(file);
       for await (const { bytes } of rechunk(body, WRITE_BYTES, 2)) {
         signal?.throwIfAborted();
         // Read the next chunk while this one is being written. Awaiting the previous write preserves the order.
         await writing;
-        writing = writeAll(file, bytes);
+        writing = append(bytes);
         // Prevent an unhandled rejection until `writing` is awaited above or below.
         writing.catch(() => undefined);
       }

@@ -2,7 +2,8 @@
  * Writes a new bbolt file in one pass and with constant memory. Each tree is built from its leaves up, and entries
  * arrive in descending order, because a restore reads history from newest to oldest.
  */
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
+import { SYNC_EVERY_BYTES } from '../../adapters/files/steady-writes.ts';
 import {
   BUCKET_FLAG,
   BUCKET_HEADER_BYTES,
@@ -87,6 +88,7 @@ export class BoltWriter implements Disposable {
   #batched = 0;
   /** Starts after the meta pages, which are written last. */
   #written = 2 * PAGE_BYTES;
+  #synced = 0;
 
   constructor(path: string) {
     this.#file = openSync(path, 'w', 0o600);
@@ -157,6 +159,9 @@ export class BoltWriter implements Disposable {
     this.#writeAt(this.#batch.subarray(0, this.#batched), this.#written);
     this.#written += this.#batched;
     this.#batched = 0;
+    if (this.#written - this.#synced < SYNC_EVERY_BYTES) return;
+    fdatasyncSync(this.#file);
+    this.#synced = this.#written;
   }
 
   #writeAt(bytes: Buffer, position: number): void {

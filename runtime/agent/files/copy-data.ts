@@ -1,6 +1,8 @@
 /** Copies the survivor's data directory so that a recovery never modifies the original. */
-import { constants, copyFile, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { steadyWriter } from '../../adapters/files/steady-writes.ts';
 
 /** Fsyncs a file or directory, so that a partial copy cannot look complete after a crash. */
 export const sync = async (path: string): Promise<void> => {
@@ -23,6 +25,12 @@ const listEntries = async (from: string, below = ''): Promise<Entry[]> => {
     else if (entry.isFile()) found.push({ path, isDirectory: false, bytes: (await stat(join(from, path))).size });
   }
   return found;
+};
+
+const copyFile = async (from: string, to: string): Promise<void> => {
+  await using file = await open(to, 'w', 0o600);
+  const append = steadyWriter(file);
+  for await (const bytes of createReadStream(from, { highWaterMark: 1024 * 1024 })) await append(bytes);
 };
 
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 1024 / 1024)} MiB`;
@@ -51,7 +59,7 @@ export const copyData = async (from: string, work: string): Promise<{ readonly b
   const to = join(work, 'copy');
   for (const { path, isDirectory: directory } of entries) {
     if (directory) await mkdir(join(to, path), { recursive: true, mode: 0o700 });
-    else await copyFile(join(from, path), join(to, path), constants.COPYFILE_FICLONE);
+    else await copyFile(join(from, path), join(to, path));
   }
   for (const { path } of entries.toReversed()) await sync(join(to, path));
   await sync(work);

@@ -1,6 +1,7 @@
 /** Saves a database to a file that is renamed into place only once it is fully verified. */
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { steadyWriter } from '../../adapters/files/steady-writes.ts';
 import type { EtcdMemberClient } from '../../ports/etcd.ts';
 import { sync } from './copy-data.ts';
 import { verifyDatabaseStream } from './verified-database.ts';
@@ -26,7 +27,8 @@ export const saveDatabase = async (
   const database = verifyDatabaseStream(chunks);
   const file = await open(part, 'w', 0o600);
   try {
-    for await (const bytes of database.bytes) await file.writeFile(bytes);
+    const append = steadyWriter(file);
+    for await (const bytes of database.bytes) await append(bytes);
     await file.sync();
     const { sha256, sizeBytes } = database.summary();
     const saved = { sha256, snapshotBytes: Number(sizeBytes) };
