@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command. `pauses`, `fleet`, `resize` and `stores` run only if
- * named.
+ * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet`, `resize` and `stores` run
+ * only if named.
  */
 
 import { loadavg } from 'node:os';
@@ -13,6 +13,7 @@ import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFleet } from './fleet/fleet.ts';
 import { benchFunction, type Measurement } from './function.ts';
+import { benchLarge } from './pauses/large.ts';
 import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
 import { printMeasurement } from './print.ts';
@@ -47,11 +48,12 @@ const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
   settled: onCluster(benchSettled),
   users: onCluster(benchUsers),
   pauses: onCluster(benchPauses),
+  large: onCluster(benchLarge),
   fleet: benchFleet,
   resize: benchResize,
 };
-/** The first two take an hour each, `resize` replaces the local cluster, and `stores` installs two emulators. */
-const ONLY_IF_NAMED = ['pauses', 'fleet', 'resize', 'stores'];
+/** The first three take up to an hour each, `resize` replaces the local cluster, and `stores` installs two emulators. */
+const ONLY_IF_NAMED = ['pauses', 'large', 'fleet', 'resize', 'stores'];
 
 const requested = process.argv.slice(2);
 const unknown = requested.filter((name) => !(name in benches));

@@ -16,6 +16,7 @@ export type OldClusterOptions = {
   readonly clients?: Scheme;
   readonly peers?: Scheme;
   readonly flags?: readonly string[];
+  readonly storage?: { readonly size: string; readonly storageClassName?: string };
   /** Each is mounted at `/NAME`. */
   readonly secrets?: readonly string[];
   /** Labels of the Services. */
@@ -65,6 +66,7 @@ export const oldCluster = async (
   options: OldClusterOptions = {},
 ): Promise<void> => {
   const { replicas = 3, headless = name, labels = {} } = options;
+  const { size, ...storageClass } = options.storage ?? { size: '1Gi' };
   const app = { app: name };
   const service = (serviceName: string, spec: Service['spec']): Service => ({
     apiVersion: 'v1',
@@ -85,7 +87,7 @@ export const oldCluster = async (
       volumeClaimTemplates: [
         {
           metadata: { name: 'data' },
-          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: size } }, ...storageClass },
         },
       ],
     },

@@ -13,6 +13,7 @@ export const takeSnapshot = async (
   name: string,
   destination: EtcdSnapshot['spec']['destination'],
   cluster = 'demo',
+  wait = SLOW_WAIT,
 ): Promise<EtcdSnapshotStatus> => {
   const snapshot: EtcdSnapshot = {
     apiVersion: API_VERSION,
@@ -27,7 +28,7 @@ export const takeSnapshot = async (
       const { status } = (await ns.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
       return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
     },
-    SLOW_WAIT,
+    wait,
   );
 };
 

@@ -11,14 +11,25 @@ const WRITE_EVERY_MS = 20;
 const RETRY_AFTER_MS = 300;
 const NEVER_MS = 120_000;
 
+/** Each pause is the longest time without an acknowledged write. */
 export type Felt = {
-  /** The longest time without an acknowledged write, for a client that retries on a new connection. */
+  /** For a client that retries on a new connection. */
   readonly pauseMs: number;
   readonly p99Ms: number;
-  /** The same for the unluckiest of three clients that keep their connection for as long as it is open. */
+  /** For the unluckiest of three clients that keep their connection for as long as it is open. */
   readonly pinnedPauseMs: number;
+  readonly apiServerPauseMs: number;
+  /** For an fsync of an unrelated file, which shows what the machine itself causes. */
+  readonly controlMs: number;
   /** Of three watches, each of which resumes on another member. */
   readonly endedWatches: number;
+};
+
+export type Clients = {
+  readonly endpoints: ReadyEndpoints;
+  readonly tls: EtcdTls;
+  readonly writeThroughApiServer: () => Promise<unknown>;
+  readonly syncUnrelatedFile: () => Promise<unknown>;
 };
 
 export const dial = (ip: string, tls: EtcdTls): EtcdWatchClient =>
@@ -36,23 +47,34 @@ const connector = (endpoints: ReadyEndpoints, tls: EtcdTls, first: number): Conn
   };
 };
 
-/** Returns the time from each acknowledged write to the next. */
-const write = async (connect: Connect, key: string, deadlineMs: number, signal: AbortSignal): Promise<number[]> => {
+/** Returns how long each write took, including its retries. */
+const repeat = async (attempt: () => Promise<unknown>, signal: AbortSignal): Promise<number[]> => {
   const waits: number[] = [];
-  let client = await connect();
-  await client.put(key, 'connected');
+  const succeeds = (): Promise<boolean> =>
+    attempt().then(
+      () => true,
+      () => false,
+    );
   while (!signal.aborted) {
     const began = performance.now();
-    while ((await client.put(key, String(began), { deadlineMs }).catch(() => undefined)) === undefined) {
-      client.close();
-      client = await connect();
+    while (!(await succeeds()))
       if (performance.now() - began > NEVER_MS) throw new Error(`no write for ${NEVER_MS / 1000} s`);
-    }
     waits.push(performance.now() - began);
     await pause(WRITE_EVERY_MS);
   }
-  client.close();
   return waits;
+};
+
+const write = async (connect: Connect, key: string, deadlineMs: number, signal: AbortSignal): Promise<number[]> => {
+  let client = await connect();
+  await client.put(key, 'connected');
+  const attempt = (): Promise<unknown> =>
+    client.put(key, String(performance.now()), { deadlineMs }).catch(async (error: unknown) => {
+      client.close();
+      client = await connect();
+      throw error;
+    });
+  return await repeat(attempt, signal).finally(() => client.close());
 };
 
 const watch = async (connect: Connect, signal: AbortSignal): Promise<number> => {
@@ -71,17 +93,18 @@ const watch = async (connect: Connect, signal: AbortSignal): Promise<number> => 
 };
 
 export const measureDuring = async (
-  endpoints: ReadyEndpoints,
-  tls: EtcdTls,
+  { endpoints, tls, writeThroughApiServer, syncUnrelatedFile }: Clients,
   operation: () => Promise<unknown>,
 ): Promise<Felt> => {
   const done = new AbortController();
   const { signal } = done;
   const connectors = (): Connect[] => [0, 1, 2].map((first) => connector(endpoints, tls, first));
-  const [retrying, pinned, watches] = await Promise.all([
+  const [retrying, pinned, watches, apiServer, control] = await Promise.all([
     write(connector(endpoints, tls, 0), 'bench/retrying', RETRY_AFTER_MS, signal),
     Promise.all(connectors().map((connect, n) => write(connect, `bench/pinned-${n}`, NEVER_MS, signal))),
     Promise.all(connectors().map((connect) => watch(connect, signal))),
+    repeat(writeThroughApiServer, signal),
+    repeat(syncUnrelatedFile, signal),
     pause(1_000)
       .then(operation)
       .finally(() => done.abort()),
@@ -91,6 +114,8 @@ export const measureDuring = async (
     pauseMs: sorted.at(-1) ?? Number.NaN,
     p99Ms: sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN,
     pinnedPauseMs: Math.max(...pinned.flat()),
+    apiServerPauseMs: Math.max(...apiServer),
+    controlMs: Math.max(...control),
     endedWatches: watches.reduce((a, b) => a + b),
   };
 };

@@ -1,97 +1,101 @@
 /**
  * Measures what clients feel during each planned operation on a large database, with this operator and with a plain
- * StatefulSet. Needs the local cluster. ETCD_OPERATOR_BENCH_MB, _CACHES, _SUBJECTS and _OPERATIONS select a part, as
- * lists separated by commas.
+ * StatefulSet. Needs the local cluster. ETCD_OPERATOR_BENCH_MB, _VOLUMES, _SUBJECTS and _OPERATIONS select other cases,
+ * as lists separated by commas.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { stateDirectory } from '../../cluster/layout.ts';
 import { watchReadyEndpoints } from '../../e2e/client.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
 import type { TestNamespace } from '../../e2e/namespace.ts';
-import { processOf } from '../../e2e/volume.ts';
-import { inPlace } from '../cluster.ts';
+import { inPlace, median } from '../cluster.ts';
 import type { Measurement } from '../function.ts';
-import { dial, measureDuring } from './clients.ts';
-import { type Members, NAME, operatorSubject, type Subject, statefulSetSubject } from './subjects.ts';
+import { startApiServer } from './api-server.ts';
+import { type Felt, measureDuring } from './clients.ts';
+import { evictPageCache, fill, withMembers } from './members.ts';
+import { NAME, operatorSubject, type Subject, statefulSetSubject } from './subjects.ts';
 
-const VALUE_BYTES = 15_000;
-const FILL_CONCURRENCY = 48;
+const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 3);
 const PAUSE_BUDGET_S = 0.5;
+const REPLICAS = 3;
 const SUBJECTS = { operator: operatorSubject, StatefulSet: statefulSetSubject };
 
-const selected = (name: string, all: readonly string[]): readonly string[] =>
-  process.env[`ETCD_OPERATOR_BENCH_${name}`]?.split(',') ?? all;
-
-const fill = async (members: Members, megabytes: number): Promise<void> => {
-  const { client } = members.at(-1) ?? notYet('no member is serving');
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    while (next * VALUE_BYTES < megabytes * 1e6) {
-      const key = `data/${next++}`;
-      await eventually(`${key} is written`, () => client.put(key, randomBytes(VALUE_BYTES), { deadlineMs: 30_000 }));
-    }
-  };
-  await Promise.all(Array.from({ length: FILL_CONCURRENCY }, worker));
+/** All nodes share one disk, on which a member would wait for the writes of other nodes and of the store. */
+const VOLUMES = {
+  memory: { storage: { size: '8Gi', storageClassName: 'local-sized' }, control: '/dev/shm', isCold: false },
+  disk: { storage: { size: '8Gi' }, control: stateDirectory, isCold: true },
 };
+type Volumes = (typeof VOLUMES)[keyof typeof VOLUMES];
 
-/** Evicts the database through the container's control group, because `drop_caches` leaves mapped pages alone. */
-const evictPageCache = async ({ pod }: Members[number]): Promise<void> => {
-  const groups = await readFile(`/proc/${await processOf({ name: pod })}/cgroup`, 'utf8');
-  const v1 = `/sys/fs/cgroup/memory${/^\d+:memory:(.*)$/m.exec(groups)?.[1]}/memory.force_empty`;
-  if (existsSync(v1)) return writeFile(v1, '0');
-  // The kernel reports an error if it could reclaim less than that.
-  await writeFile(`/sys/fs/cgroup${/^0::(.*)$/m.exec(groups)?.[1]}/memory.reclaim`, '64G').catch((error) => {
-    if (error.code !== 'EAGAIN') throw error;
-  });
-};
+export const selected = (name: string, defaults: readonly string[]): readonly string[] =>
+  process.env[`ETCD_OPERATOR_BENCH_${name}`]?.split(',') ?? defaults;
 
-const benchSubject = async (ns: TestNamespace, subject: Subject, title: string, mb: number): Promise<Measurement[]> => {
+const selectedFrom = <T>(name: string, all: Record<string, T>, defaults = Object.keys(all)): [string, T][] =>
+  Object.entries(all).filter(([key]) => selected(name, defaults).includes(key));
+
+const describe = ({ pauseMs, p99Ms, pinnedPauseMs, apiServerPauseMs, controlMs, endedWatches }: Felt): string =>
+  Object.entries({ pause: pauseMs, p99: p99Ms, pinned: pinnedPauseMs, apiserver: apiServerPauseMs, control: controlMs })
+    .map(([name, ms]) => `${name} ${ms.toFixed(0)} ms`)
+    .concat(`${endedWatches} watches ended`)
+    .join(', ');
+
+type Sample = { readonly operation: string; readonly felt: Felt };
+
+const runOnce = async (ns: TestNamespace, subject: Subject, volumes: Volumes, mb: number): Promise<Sample[]> => {
   await using endpoints = await watchReadyEndpoints(ns, NAME);
-  const withMembers = async <T>(work: (members: Members) => Promise<T>): Promise<T> => {
-    await eventually('three members serve', async () => endpoints.members().length === 3 || notYet('not three'));
-    const members = endpoints.members().map(({ name, ip }) => ({ pod: name, client: dial(ip, subject.tls) }));
-    try {
-      const statuses = await Promise.all(members.map(({ client }) => client.status({ deadlineMs: 30_000 })));
-      const leader = members[statuses.findIndex(({ memberId, leaderId }) => memberId === leaderId)];
-      return await work(members.toSorted((a, b) => Number(a === leader) - Number(b === leader)));
-    } finally {
-      for (const { client } of members) client.close();
-    }
-  };
-  await withMembers((members) => fill(members, mb));
+  await using directory = await mkdtempDisposable(join(volumes.control, 'bench-'));
+  await using unrelated = await open(join(directory.path, 'control'), 'w');
+  const access = { endpoints, tls: subject.tls };
+  await withMembers(access, REPLICAS, (members) => fill(members, mb));
   await subject.prepare();
-  const results: Measurement[] = [];
-  const operations = selected('OPERATIONS', Object.keys(subject.operations));
-  for (const [round, cache] of selected('CACHES', ['cold', 'warm']).entries()) {
-    // A cluster can be upgraded only once.
-    for (const name of operations.filter((one) => one in subject.operations && (one !== 'upgrade' || round === 0))) {
-      await subject.settle();
-      const { felt, seconds } = await withMembers(async (members) => {
-        if (cache === 'cold') await Promise.all(members.map(evictPageCache));
-        else for (const { client } of members) await client.hashKv(0n, { deadlineMs: 300_000 });
-        const began = performance.now();
-        const felt = await measureDuring(endpoints, subject.tls, async () => subject.operations[name]?.(members));
-        return { felt, seconds: (performance.now() - began) / 1000 };
-      });
-      const what = `${title}, ${mb} MB, ${cache}: ${name}`;
-      const { pauseMs, p99Ms, pinnedPauseMs, endedWatches } = felt;
-      console.log(
-        `${what}: ${seconds.toFixed(0)} s; pause ${pauseMs.toFixed(0)} ms, p99 ${p99Ms.toFixed(0)} ms, ` +
-          `pinned ${pinnedPauseMs.toFixed(0)} ms, ${endedWatches} watches ended`,
-      );
-      results.push({ what, value: pauseMs / 1000, unit: 's', ...(title === 'operator' && { budget: PAUSE_BUDGET_S }) });
-    }
+  const clients = {
+    ...access,
+    writeThroughApiServer: await startApiServer(ns),
+    syncUnrelatedFile: () => unrelated.write('entry').then(() => unrelated.datasync()),
+  };
+  const samples: Sample[] = [];
+  for (const [operation, run] of selectedFrom('OPERATIONS', subject.operations)) {
+    await subject.settle();
+    const began = performance.now();
+    const felt = await withMembers(access, REPLICAS, async (members) => {
+      if (volumes.isCold) await Promise.all(members.map(evictPageCache));
+      return await measureDuring(clients, () => run(members));
+    });
+    console.log(`  ${operation} took ${((performance.now() - began) / 1000).toFixed(0)} s: ${describe(felt)}`);
+    samples.push({ operation, felt });
   }
-  return results;
+  return samples;
+};
+
+const medianOf = (samples: readonly Sample[]): Felt => {
+  const fields = Object.keys(samples[0]?.felt ?? {}) as (keyof Felt)[];
+  return Object.fromEntries(fields.map((field) => [field, median(samples.map(({ felt }) => felt[field]))])) as Felt;
+};
+
+/** Every run has a new cluster, because a cluster can be upgraded only once. */
+const benchCase = async (title: string, once: (ns: TestNamespace) => Promise<Sample[]>): Promise<Measurement[]> => {
+  const samples: Sample[] = [];
+  for (let run = 1; run <= RUNS; run += 1) {
+    console.log(`${title}, run ${run} of ${RUNS}`);
+    samples.push(...(await inPlace(once)));
+  }
+  console.log(`${title}, medians`);
+  return [...Map.groupBy(samples, ({ operation }) => operation)].map(([operation, runs]) => {
+    const felt = medianOf(runs);
+    console.log(`  ${operation}: ${describe(felt)}`);
+    const value = Math.max(felt.pauseMs, felt.pinnedPauseMs, felt.apiServerPauseMs) / 1000;
+    return { what: `${title}: ${operation}`, value, unit: 's', budget: PAUSE_BUDGET_S };
+  });
 };
 
 export const benchPauses = async (): Promise<Measurement[]> => {
   const results: Measurement[] = [];
-  for (const megabytes of selected('MB', ['100', '1000'])) {
-    for (const [title, create] of Object.entries(SUBJECTS)) {
-      if (!selected('SUBJECTS', [title]).includes(title)) continue;
-      results.push(...(await inPlace(async (ns) => benchSubject(ns, await create(ns), title, Number(megabytes)))));
+  for (const mb of selected('MB', ['1000'])) {
+    for (const [medium, volumes] of selectedFrom('VOLUMES', VOLUMES, ['memory'])) {
+      for (const [name, create] of selectedFrom('SUBJECTS', SUBJECTS)) {
+        const once = async (ns: TestNamespace) => runOnce(ns, await create(ns, volumes.storage), volumes, Number(mb));
+        results.push(...(await benchCase(`${name}, ${mb} MB, ${medium}`, once)));
+      }
     }
   }
   return results;

@@ -1,4 +1,5 @@
 /** The two clusters that the benchmark compares, and how each planned operation is done on them. */
+import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/names.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
@@ -25,7 +26,9 @@ import { readClientTls } from '../../e2e/secure-traffic.ts';
 import { takeSnapshot } from '../../e2e/snapshots.ts';
 
 export const NAME = 'demo';
-const SLOW = { deadlineMs: 900_000, everyMs: 500 };
+export const SLOW = { deadlineMs: 1_800_000, everyMs: 500 };
+
+type Storage = { readonly size: string; readonly storageClassName?: string };
 
 /** A client of each serving member, by the name of its Pod. The leader comes last. */
 export type Members = readonly { readonly pod: string; readonly client: EtcdWatchClient }[];
@@ -64,7 +67,7 @@ const compact: Operation = async (members) => {
   await client.compact((await client.currentRevision()).revision, SLOW);
 };
 
-export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
+export const operatorSubject = async (ns: TestNamespace, storage: Storage, replicas = 3): Promise<Subject> => {
   const bucket = await ensureBucket(ns.cluster, ns.namespace);
   const destination = { s3: bucket.location };
   const issuerRef = { name: 'ca' };
@@ -73,7 +76,8 @@ export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
     bucket.secret('s3'),
     etcdCluster(NAME, {
       version: OLDER_VERSION,
-      storage: { size: '8Gi', retention: 'Delete' },
+      replicas,
+      storage: { ...storage, retention: 'Delete' },
       resources: { requests: { cpu: '100m' } },
       tls: { client: { certManager: { serverIssuerRef: issuerRef } }, peer: { certManager: { issuerRef } } },
     }),
@@ -90,12 +94,12 @@ export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
     await eventually('the Pods are replaced', isDone, SLOW);
     await ready(ns, NAME, SLOW);
   };
-  const scale = (replicas: number) => edit(ns, NAME, { replicas }).then(() => ready(ns, NAME, SLOW));
+  const scale = (size: number) => edit(ns, NAME, { replicas: size }).then(() => ready(ns, NAME, SLOW));
   const restartAnnotation = (): string => `${ANNOTATIONS.restartedAt}=${++count}`;
   return {
     tls: await readClientTls(ns, NAME),
     prepare: async () => {
-      await edit(ns, NAME, { backup: { schedule: '0 0 1 1 *', continuous: {}, destination } });
+      await edit(ns, NAME, { backup: { schedule: '0 0 1 1 *', continuous: {}, destination, ifExists: 'Restore' } });
     },
     settle: async () => {
       await ready(ns, NAME, SLOW);
@@ -105,22 +109,34 @@ export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
         async () => {
           const snapshots = await ns.list(allKinds.etcdsnapshots);
           if (snapshots.some(({ status }) => status?.phase !== 'Complete')) notYet('an EtcdSnapshot is running');
+          if ((await ns.list(allKinds.jobs)).some(({ status }) => status?.active)) notYet('a restore test is running');
           if ((await archiverReport(ns)).takingBase === true) notYet('the archiver is taking one');
         },
         SLOW,
       );
     },
     operations: {
-      upgrade: () => replacing(3, () => edit(ns, NAME, { version: VERSION })),
+      upgrade: () => replacing(replicas, () => edit(ns, NAME, { version: VERSION })),
       restart: () =>
-        replacing(3, () => ns.kubectl(['annotate', '--overwrite', 'etcdcluster', NAME, restartAnnotation()])),
+        replacing(replicas, () => ns.kubectl(['annotate', '--overwrite', 'etcdcluster', NAME, restartAnnotation()])),
       drain: (members) => replacing(1, () => drain(ns, members, `${LABELS.cluster}=${NAME},${LABELS.member}`)),
-      scaling: () => scale(4).then(() => scale(3)),
+      scaling: () => scale(replicas + 1).then(() => scale(replicas)),
       replacement: async () => {
         const leader = (await getCluster(ns, NAME)).status?.leader ?? '';
         await replacing(1, () => ns.kubectl(['delete', 'etcdmember', leader], { timeoutMs: SLOW.deadlineMs }));
       },
-      snapshot: () => takeSnapshot(ns, `bench-${++count}`, destination),
+      snapshot: () => takeSnapshot(ns, `bench-${++count}`, destination, NAME, SLOW),
+      'restore test': async () => {
+        const name = (await getCluster(ns, NAME)).status?.backups?.lastSnapshot ?? notYet('there is no snapshot');
+        const request = `bench-${++count}`;
+        await ns.kubectl(['annotate', '--overwrite', 'etcdsnapshot', name, `${ANNOTATIONS.prove}=${request}`]);
+        const finished = async () => {
+          const proof = (await ns.get(allKinds.etcdsnapshots, name))?.status?.proof;
+          return proof?.request === request ? proof : notYet('it is running');
+        };
+        const proof = await eventually('the restore test has finished', finished, SLOW);
+        assert.equal(proof.result, 'Passed', JSON.stringify(proof));
+      },
       'base snapshot': async () => {
         // A new archive begins with one. In an existing archive, a large database gets them only rarely.
         await edit(ns, NAME, { backup: { destination: { s3: { ...bucket.location, key: `bench-${++count}` } } } });
@@ -137,14 +153,14 @@ export const operatorSubject = async (ns: TestNamespace): Promise<Subject> => {
           timeoutMs: 910_000,
         });
       },
-      // The operator compares the hashes that the members compute while they compact.
-      'hash check': compact,
+      // This includes the operator's data check, which compares the hashes that the members compute while they compact.
+      compaction: compact,
     },
   };
 };
 
 /** etcd with its default settings, operated with kubectl and what etcdctl does. */
-export const statefulSetSubject = async (ns: TestNamespace): Promise<Subject> => {
+export const statefulSetSubject = async (ns: TestNamespace, storage: Storage): Promise<Subject> => {
   const serverName = `${NAME}-client.${ns.namespace}.svc`;
   const spec = { secretName: 'server', dnsNames: [serverName], issuerRef: { name: 'ca' } };
   const certificate = { apiVersion: 'cert-manager.io/v1', kind: 'Certificate', metadata: { name: 'server' }, spec };
@@ -152,6 +168,7 @@ export const statefulSetSubject = async (ns: TestNamespace): Promise<Subject> =>
   await oldCluster(ns, NAME, OLDER_VERSION, {
     clients: 'https',
     peers: 'https',
+    storage,
     secrets: ['server'],
     flags: ['--cert-file=/server/tls.crt', '--key-file=/server/tls.key', '--peer-auto-tls'],
   });
@@ -159,11 +176,6 @@ export const statefulSetSubject = async (ns: TestNamespace): Promise<Subject> =>
   const settle = () =>
     ns.kubectl(['rollout', 'status', `statefulset/${NAME}`, '--timeout=900s'], { timeoutMs: 910_000 });
   const rollOut = (...args: string[]) => ns.kubectl(args).then(settle);
-  const oneByOne =
-    (work: (client: EtcdWatchClient) => Promise<unknown>): Operation =>
-    async (members) => {
-      for (const { client } of members) await work(client);
-    };
   return {
     tls: { ca: secretBytes(secret, 'ca.crt') ?? notYet('no CA'), serverName },
     prepare: async () => {},
@@ -175,8 +187,10 @@ export const statefulSetSubject = async (ns: TestNamespace): Promise<Subject> =>
       snapshot: async ([first]) => {
         for await (const _chunk of first?.client.snapshot() ?? []);
       },
-      defragmentation: oneByOne((client) => client.defragment(SLOW)),
-      'hash check': oneByOne((client) => client.hashKv(0n, SLOW)),
+      defragmentation: async (members) => {
+        for (const { client } of members) await client.defragment(SLOW);
+      },
+      compaction: compact,
     },
   };
 };
