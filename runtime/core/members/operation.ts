@@ -37,6 +37,7 @@ import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts'
 import { endOperation } from './end-operation.ts';
 import { lockConfig, openToClients, pendingConfig } from './identity.ts';
 import { continueOrphanRemoval } from './orphans.ts';
+import { hasSchemeOf } from './peer-protocol.ts';
 import { recreatePods } from './restart.ts';
 import { canUseStandIn, isDown, isRedundant } from './stand-in.ts';
 
@@ -123,6 +124,8 @@ const continueAddition = (
 
   const drop: Step = { do: 'RemoveMember', target, memberID: entry.id };
   if (unwanted) return drop;
+  // Its settings have changed since it was listed, and etcd does not join under another URL.
+  if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(slot, url))) return drop;
   const { pod, volume, memory } = slot;
   // A learner that lost its data before promotion is not repaired, but removed and added again as a new member.
   const begun = wasBegun(slot, incarnation);

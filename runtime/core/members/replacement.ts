@@ -27,6 +27,7 @@ import { votersOnLostNodes } from '../repair/lost-nodes.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
 import { desiredSize } from '../takeover/state/old-members.ts';
 import { nextVolume } from './early-volume.ts';
+import { awaitsPeerSwitch } from './peer-protocol.ts';
 import { isDown, leaderLast, moveMember, reportNoRoom } from './stand-in.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
@@ -178,6 +179,7 @@ export const scale: Rule<Listed> = {
       if (unhealthy.length > 0) return waitForVoters('a member will be added', unhealthy);
       const free = freeSlot(s);
       if (free === undefined) return wait('Creating', 'waiting for Crossplane to create the next EtcdMember', RETRY_MS);
+      if (awaitsPeerSwitch(s, free)) return undefined;
       const records = standInRecord(s, free);
       return (
         checkMemberSpecs([free]) ??

@@ -140,12 +140,14 @@ const stateWithPrevious = (s: ClusterState, change: SettingsChange, slot: Slot):
  * Whether the member that is being added should try the new settings, which costs no vote. A cluster that has lost a
  * member needs it back first, and so does one whose member has left without a stand-in if no node can take the new Pod.
  */
-const mayJoinWithNew = (s: Bootstrapped, { first }: SettingsChange, { member, pod }: Slot): boolean => {
+const mayJoinWithNew = (s: Bootstrapped, { first, previous, wanted }: SettingsChange, slot: Slot): boolean => {
   const { operation, surge } = s.quorum.status;
-  if (operation?.kind !== 'AddMember' || operation.target !== member.name || pod !== undefined) return false;
+  if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
+  // A leader without TLS could not send it a snapshot. In-memory members have no other way to get new settings.
+  if (!slot.memory && previous.spec.tls?.peer === undefined && wanted.spec.tls?.peer !== undefined) return false;
   if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);
   // During an alarm, a rollout replaces an in-memory member without a stand-in.
-  const isSuccessor = first.some(({ name }) => !s.occupied.some((slot) => slot.member.name === name));
+  const isSuccessor = first.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
   return (isSuccessor && !canUseStandIn(s)) || !isRegainingMembers(s);
 };
 

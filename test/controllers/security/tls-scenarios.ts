@@ -1,6 +1,7 @@
 /** TLS scenarios: Secrets that are late, invalid, deleted or renewed. */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, clientServiceHost } from '../../../api/names.ts';
+import { advertisedPeerURL } from '../../../runtime/core/pods/member-config.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { clientIdentity, createCa, peerIdentity, serverIdentity } from '../../e2e/own-secrets.ts';
 import { assertCanary, bootstrapped as bootstrappedPlaintext } from '../canary.ts';
@@ -31,7 +32,51 @@ export const condition = (harness: Harness, type: string) =>
 const waitsFor = (reason: string) => (harness: Harness) =>
   condition(harness, 'CertificatesValid')?.reason === reason && condition(harness, 'Ready')?.reason === reason;
 
+const plaintextMember = async (harness: Harness): Promise<void> => {
+  putTlsSecret(harness, 'server', server);
+  putTlsSecret(harness, 'operator', operator);
+  putTlsSecret(harness, 'peer', peer, peerCA.certificate);
+  await bootstrappedPlaintext(harness, { replicas: 1 });
+};
+
+type Spec = Record<string, unknown>;
+
+/** The fake lets any learner catch up, whereas a real leader has to reach it and speak the same protocol. */
+const growsWithOneProtocol = async (harness: Harness, spec: Spec, onceStopped?: Spec): Promise<void> => {
+  const seen = new Set<string>();
+  harness.intercept(async ({ what }, proceed) => {
+    if (what.startsWith('delete pods') && onceStopped !== undefined) harness.edit(onceStopped);
+    if (what === 'memberPromote') {
+      const listed = (await harness.membership())?.members.flatMap(({ peerURLs }) => peerURLs) ?? [];
+      const used = harness.pods.map(({ metadata }) =>
+        advertisedPeerURL(metadata.annotations?.[ANNOTATIONS.config] ?? ''),
+      );
+      seen.add([...new Set([...listed, ...used].flatMap((url) => url?.split(':')[0] ?? []))].join());
+    }
+    return await proceed();
+  });
+  harness.edit(spec);
+  await harness.settled();
+  assert.match([...seen].join(' '), /^https?$/);
+  const urls = (await harness.membership())?.members.map(({ peerURLs }) => peerURLs.join().split(':')[0]);
+  assert.deepEqual(urls, ['https', 'https', 'https']);
+};
+
 export const tlsScenarios: readonly Scenario[] = [
+  {
+    name: 'adds members before it switches to TLS if one edit asks for both',
+    setup: plaintextMember,
+    run: (harness) => growsWithOneProtocol(harness, { tls: fullTls, replicas: 3 }),
+    verify: assertCanary,
+    skipCrashes: true,
+  },
+  {
+    name: 'finishes a switch to TLS that has begun before it adds members',
+    setup: plaintextMember,
+    run: (harness) => growsWithOneProtocol(harness, { tls: fullTls }, { replicas: 3 }),
+    verify: assertCanary,
+    skipCrashes: true,
+  },
   {
     name: 'creates no Pod while a TLS Secret is missing, and bootstraps as soon as the last one exists',
     run: async (harness) => {
