@@ -17,11 +17,19 @@ const targetSizeIfSmaller = ({ member, volume }: Slot, actual: string | undefine
   return isShort ? size : undefined;
 };
 
+const hasFailed = ({ volume }: Slot): boolean => volume?.resize?.type.endsWith('Error') === true;
+
+/** The size in the spec, if it replaces a larger request that has failed. Kubernetes allows that since 1.32. */
+const loweredSize = (slot: Slot): string | undefined => {
+  const size = hasFailed(slot) ? targetSizeIfSmaller(slot, slot.volume?.capacity) : undefined;
+  return size !== undefined && compare(size, slot.volume?.requested ?? size) < 0 ? size : undefined;
+};
+
 export const volumesToGrow = (s: ClusterState): Step | undefined => {
   const volumes = s.occupied.flatMap((slot) => {
     // Its class may not allow expansion. Only a member that is down or out of space cannot wait for its new volume.
     if (needsNewVolume(s, slot) && slot.serving && activeAlarms(s).length === 0) return [];
-    const size = targetSizeIfSmaller(slot, slot.volume?.requested);
+    const size = targetSizeIfSmaller(slot, slot.volume?.requested) ?? loweredSize(slot);
     return size === undefined || slot.volume === undefined ? [] : [{ ...named(slot.volume), size }];
   });
   return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
@@ -53,7 +61,7 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
   const { type, message } = volume.resize ?? {};
   // An expansion that an older operator version requested has no timestamp and counts as overdue.
   const isOnTime = s.observed.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
-  if (isOnTime && type?.endsWith('Error') !== true) return undefined;
+  if (isOnTime && !hasFailed(slot)) return undefined;
   const state = `volume ${volume.name} has ${volume.capacity} of the requested ${volume.requested}`;
   if (type === undefined) return `${state}, and no storage driver has started to expand it`;
   if (type === 'FileSystemResizePending') {

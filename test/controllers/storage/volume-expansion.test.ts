@@ -59,6 +59,22 @@ for (const [what, conditions, message, afterMs] of [
   );
 }
 
+it(
+  'asks for a smaller size if the spec is lowered after the driver has refused a larger one',
+  withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (harness) => {
+    const requested = () => harness.volumes[0]?.spec?.resources?.requests?.storage;
+    driverReports(harness, '1Gi');
+    harness.edit({ storage: { size: '5Gi' } });
+    await harness.until(() => requested() === '5Gi', 'the expansion is requested');
+    // As the external resizer reports it.
+    driverReports(harness, '1Gi', ['Resizing'], ['ControllerResizeError', 'rpc error: code = OutOfRange']);
+    await harness.until((now) => now.etcdCluster?.status?.smallestVolumeSize === '1Gi', 'the size may be lowered');
+    harness.edit({ storage: { size: '2Gi' } });
+    await harness.advance(30_000);
+    assert.equal(requested(), '2Gi');
+  }),
+);
+
 describe('while the database is full', () => {
   // etcd 3.5 does not report its quota, so the one in the spec applies.
   const tinyQuota = { version: '3.5.35', options: { quotaBackendBytes: 1 } };
