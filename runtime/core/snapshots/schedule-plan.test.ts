@@ -418,7 +418,10 @@ describe('a schedule whose last snapshot is obsolete', () => {
     },
   };
 
+  const moved = { ...after({}), snapshots: after({}).snapshots?.map((one) => ({ ...one, outdated: true })) ?? [] };
+
   for (const [why, change] of Object.entries({
+    'a change of the destination': moved,
     'a restore': after({ clusterID: 'c0' }),
     'its member was found to be corrupt': after({}, { corruptMembers: ['a1'] }),
     'the store lost data': after({}, loss),
@@ -430,6 +433,10 @@ describe('a schedule whose last snapshot is obsolete', () => {
       assert.equal(stepOf({ ...change, status: { lastScheduleTime: new Date(step.due).toISOString() } }), 'Wait');
     });
   }
+
+  test('does not count a snapshot in a former destination', () => {
+    assert.equal(reasonOf({ ...moved, cluster: 'silent' }, 'BackupHealthy'), 'BackupPending');
+  });
 
   test("takes none for another member's corruption", () => {
     assert.equal(stepOf(after({}, { corruptMembers: ['b1'] })), 'Wait');

@@ -155,8 +155,8 @@ const canStore = ({ keySecret }: ScheduleObserved): boolean =>
   keySecret === undefined || (keySecret.keys.known && keySecret.keys.value.problem === undefined);
 
 /**
- * Whether the next snapshot cannot wait for the schedule, because the last one is of replaced or corrupt data, may have
- * been deleted, has lost its key, or still has to record that other histories are given up.
+ * Whether the next snapshot cannot wait for the schedule, because the last one is of replaced or corrupt data, is in
+ * a former destination, may have been deleted, has lost its key, or still has to record that other histories are given up.
  */
 const isObsolete = (observed: ScheduleObserved, one: ScheduledSnapshot): boolean => {
   const { clusterID, memberID = '', otherHistory, phase } = one.status;
@@ -164,6 +164,7 @@ const isObsolete = (observed: ScheduleObserved, one: ScheduledSnapshot): boolean
     phase === 'Complete' &&
     ((clusterID !== undefined && clusterID !== (observed.clusterID ?? clusterID)) ||
       observed.corruptMembers?.includes(memberID) === true ||
+      one.outdated === true ||
       isBeforeLoss(observed, one) ||
       (snapshotNeeds(one).some(isMissing) && canStore(observed)) ||
       (otherHistory !== undefined && observed.spec.ifExists === 'Ignore'))
@@ -350,6 +351,10 @@ const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot |
   const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
     const message = `the last successful snapshot, ${newest.name}, is from cluster ${newest.status.clusterID}; no scheduled snapshot of cluster ${clusterID} has been taken yet`;
+    return { status: 'Unknown', reason: 'BackupPending', message };
+  }
+  if (newest.outdated === true && cluster !== 'paused') {
+    const message = `the destination has changed since the last successful snapshot, ${newest.name}`;
     return { status: 'Unknown', reason: 'BackupPending', message };
   }
   // Suspending the schedule is not an error, but the data may have changed since unless the cluster is paused.
