@@ -12,7 +12,8 @@ const PROJECTED = {
     'The operator is changing the cluster or waiting for a change to finish. False with reason DeadlineExceeded if that takes longer than spec.progressDeadlineSeconds.',
   Degraded:
     'A member has a problem, the cluster is at risk, or the restore of a new cluster is failing. Planned changes leave it False, so it is suitable for alerts. The message names the member and the cause.',
-  Stalled: 'The operator cannot continue until you intervene. The message explains what to do.',
+  Stalled:
+    'The operator cannot continue until you intervene. The message explains what to do. Ready stays True if the members are not affected.',
 } as const;
 
 const READY =

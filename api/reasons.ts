@@ -32,7 +32,7 @@ export const REASONS = {
 
   // In progress
   Creating:
-    'The operator has not reconciled this cluster yet. If this persists, check the etcd-operator-runtime Deployment and its logs.',
+    'On the Ready condition of an EtcdCluster, Crossplane gives this reason whatever the cause, so read Progressing instead. Otherwise the operator has not reconciled this cluster yet. If that persists, check the etcd-operator-runtime Deployment and its logs.',
   Bootstrapping: 'The members are starting for the first time. Wait for them to become ready.',
   BootstrapRestarted:
     'The operator abandoned a bootstrap attempt and is starting a new one. See the message for the cause.',
@@ -348,7 +348,7 @@ export const REASONS = {
   SnapshotKeyMissing:
     'The snapshot is encrypted, but the source references no key Secret, or that Secret lacks the matching key. Reference the Secret or add the key, as described in the message.',
   SnapshotNotEncrypted:
-    'The source references a key Secret, but the snapshot is not encrypted. Remove encryption from the source. If the snapshot was originally encrypted, it has been overwritten, so use a different snapshot or take a new one.',
+    'The source references a key Secret, but the snapshot is not encrypted. Remove encryption from the source; with kubectl etcd restore, pass the URI and --no-decrypt. If the snapshot was originally encrypted, it has been overwritten, so use a different snapshot or take a new one.',
   SnapshotHashMissing:
     "The file is an etcd database without the hash that ends a snapshot, such as a copy of a member's member/snap/db. Use a snapshot if you have one; otherwise set skipHashCheck in the source.",
   SnapshotFormatUnsupported:

@@ -124,6 +124,15 @@ describe('kubectl etcd restore --at', () => {
     ]);
   });
 
+  it('leaves those keys out for a part that was archived before encryption was turned on', async () => {
+    const destination = { pvc: { claimName: 'backups' }, encryption: { keySecretRef: { name: 'keys' } } };
+    const api = archivedCluster({ schedule: { destination } });
+    await runAs(api, restore, { ...to('21', { decrypt: false }), rest: ['pvc://backups/a/b_archive'] });
+    assert.deepEqual(sources(api), [
+      { pvc: { claimName: 'backups', subPath: 'a/b_archive' }, archive: { revision: '21' } },
+    ]);
+  });
+
   it('refuses without continuous backup, but not for a missing permission', async () => {
     const api = archivedCluster({ schedule: { continuous: undefined } });
     assert.match((await runAs(api, restore, to('5m'))).output, /has no continuous backup/);

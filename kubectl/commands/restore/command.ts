@@ -104,7 +104,7 @@ const restoreAll = task<ClusterRestore>({
         snapshot: rest[0],
         ...pointInTime,
         skipHashCheck: options.skipHashCheck === true,
-        decrypt: options.decrypt === true,
+        decrypt: options.decrypt as boolean | undefined,
         store,
         restores,
         revision,
@@ -158,6 +158,7 @@ export const restore: Command = {
       description: "Accept a file without a hash, such as a copy of a member's member/snap/db",
     },
     { flags: '--decrypt', description: 'Decrypt the file with the keys of spec.backup.destination' },
+    { flags: '--no-decrypt', description: 'Read a part of an archive from before the destination was encrypted' },
     ...KEY_OPTIONS,
     ...STORE_LISTING_OPTIONS,
   ],
@@ -182,8 +183,11 @@ ${TASK_CODES_TEXT}`,
     } = args;
     if (options.second === true && (snapshot ?? options.at) !== undefined)
       throw new CommandError('--second only lists the backups. To restore from that store, pass a URI from the list.');
-    const [decrypt, skipHashCheck] = [options.decrypt === true, options.skipHashCheck === true];
-    if (decrypt && !isFileURI(snapshot ?? '')) throw new CommandError('--decrypt requires the URI of a file.');
+    const [decrypt, skipHashCheck] = [options.decrypt as boolean | undefined, options.skipHashCheck === true];
+    if (decrypt !== undefined && !isFileURI(snapshot ?? ''))
+      throw new CommandError(
+        decrypt ? '--decrypt requires the URI of a file.' : '--no-decrypt requires the URI of an archive.',
+      );
     const selection = parseSelection(options);
     if (selection === undefined) return await restoreAll(ctx, args);
     const { target } = parsePointInTime(args, ctx.now());

@@ -277,7 +277,8 @@ export type RestoreRequest = {
   /** The value of `--at`, if it is relative. */
   readonly age: string | undefined;
   readonly skipHashCheck: boolean;
-  readonly decrypt: boolean;
+  /** If unset, a file is taken as it is, and an archive is decrypted if the destination is encrypted. */
+  readonly decrypt: boolean | undefined;
   readonly store: StoreListing | undefined;
   readonly restores: readonly EtcdRestore[];
   /** The cluster's current revision, if a member could be queried. */
@@ -387,7 +388,7 @@ const suspensionWarning = (observed: ObservedCluster): string[] => {
 const selectArchive = (
   observed: ObservedCluster,
   archive: ArchiveTarget,
-  { snapshot: uri, revision, store }: SourceRequest,
+  { snapshot: uri, revision, store, decrypt = true }: SourceRequest,
   kubectl: Kubectl,
 ): Selection => {
   if (uri === undefined) {
@@ -400,7 +401,11 @@ const selectArchive = (
   const directory = parseFileURI(uri, backup);
   if ('refusal' in directory) return directory;
   return {
-    source: { ...directory.source, ...omitUndefined({ encryption: backup?.encryption }), archive },
+    source: {
+      ...directory.source,
+      ...omitUndefined({ encryption: decrypt ? backup?.encryption : undefined }),
+      archive,
+    },
     loses: 'everything that is not in this archive at that point (amount unknown)',
   };
 };
