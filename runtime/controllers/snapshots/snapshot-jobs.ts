@@ -18,7 +18,6 @@ import {
   type OwnContainers,
   ownPhase,
   relevantContainers,
-  unschedulable,
 } from '../observe/helper-pods.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { fetchLatestWarning } from '../observe/warnings.ts';
@@ -104,7 +103,7 @@ export const describeWaiting = async (
   if (waiting !== undefined) {
     return `${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message}`}`;
   }
-  return (await fetchSetupProblem(ctx, pod, own, signal)) ?? unschedulable(pod);
+  return await fetchSetupProblem(ctx, pod, own, signal);
 };
 
 /** How long the Job controller gets to create a Pod before the Job's Events are read. */
