@@ -6,7 +6,8 @@ import { describe, test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { API_VERSION, generatedRootSecretName, LABELS, managedCAName, managedCASecretName } from '../../api/names.ts';
 import { ensureBucket, readExample } from '../e2e/bucket.ts';
-import { loseNamespace, SLOW } from '../e2e/disaster.ts';
+import { fillLog, put } from '../e2e/client.ts';
+import { anyMember, loseNamespace, SLOW } from '../e2e/disaster.ts';
 import { createDocsRunner } from '../e2e/docs-runner.ts';
 import { condition, edit, etcdCluster, getCluster, getQuorum, ready, waitForCleanup } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
@@ -21,6 +22,21 @@ const isBackedUp = (ns: TestNamespace, name: string) =>
   condition(() => getCluster(ns, name), 'BackupHealthy', { status: 'True' }, SLOW);
 
 describe('managed TLS and a generated root password', { concurrency: true }, () => {
+  test(
+    'a used cluster of one gets TLS and two more members in one edit',
+    inNamespace('promoted', async (ns, t) => {
+      await ns.apply(etcdCluster('demo', { replicas: 1 }));
+      await ready(ns, 'demo', SLOW);
+      const only = await anyMember(ns);
+      await fillLog((key) => put(ns, only, key, 'data'));
+      await edit(ns, 'demo', { replicas: 3, tls: { managed: true } });
+      await ready(ns, 'demo', SLOW);
+      const terminal = await openTerminal(ns, t);
+      await terminal.type('kubectl etcd ctl demo -- member list', /^(.*started, .*https:.*:2380, .*\n){3}/m);
+      await terminal.type('kubectl etcd ctl demo -- get filled/0 --print-value-only', /^data$/m);
+    }),
+  );
+
   test(
     'examples/production.yaml survives an undelete, the renewal of its CAs and a rebuild',
     inNamespace('production', async (ns, t) => {
