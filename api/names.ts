@@ -47,7 +47,7 @@ export const LABELS = {
   user: `${GROUP}/user`,
   /** Set by the user on a Secret: the name of the EtcdUser that may take its password from it. */
   passwordFor: `${GROUP}/password-for`,
-  /** Set to `true` on every helper Pod, for NetworkPolicies. */
+  /** Set to `true` on every helper Pod and its scratch volume, for NetworkPolicies and backup tools. */
   helper: `${GROUP}/helper`,
   /** Name of the EtcdCluster, on its snapshot Jobs and their Pods. */
   snapshotOf: `${GROUP}/snapshot-of`,

@@ -537,12 +537,12 @@ const GROUPS = [
     suggest: combine(checkCertManager, showSecretRefs),
     page: ROTATION,
   },
+  { reasons: ['SecretMissing'], suggest: combine(showSecretRefs, checkCertManager), page: ROTATION },
   { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: TLS },
   { reasons: ['CertificateNotIssued', 'CertManagerNotInstalled'], suggest: checkCertManager, page: TLS },
   {
     reasons: [
       'CertificateUnreadable',
-      'SecretMissing',
       'SecretWrongType',
       'SecretTooLarge',
       'SecretTaken',

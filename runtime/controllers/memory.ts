@@ -6,7 +6,7 @@ import type { KubeObject, Stored } from '../ports/kube.ts';
 
 export type Memory = {
   /**
-   * The highest revision that this process has observed for each incarnation. It is written to the volume as the
+   * The highest revision that this process has observed, by `incarnationKey`. It is written to the volume as the
    * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
    * the data.
    */
@@ -44,6 +44,9 @@ export type Memory = {
   /** The EtcdMembers whose image check was rejected. It is tried again after any change to the EtcdMember. */
   readonly imageCheckRefused: WeakSet<Stored<KubeObject>>;
 };
+
+/** A copy of a namespace has incarnations of the same names. */
+export const incarnationKey = (namespace: string, name: string): string => `${namespace}/${name}`;
 
 export const createMemory = (): Memory => ({
   revisions: new Map(),

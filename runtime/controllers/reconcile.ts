@@ -17,6 +17,7 @@ import { recordNamespace } from './certificates/copied-secrets.ts';
 import { createSecretOwnership } from './certificates/secret-owners.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
+import { incarnationKey } from './memory.ts';
 import { observe } from './observe-cluster.ts';
 import { preflight } from './preflight.ts';
 import { errorType, withCallSpans } from './tracing/call-spans.ts';
@@ -88,7 +89,8 @@ const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): voi
   for (const { pod, identity } of clusterState.occupied) {
     if (pod?.etcd.known !== true || identity.is !== 'proven') continue;
     const { revision, clusterId } = pod.etcd.value;
-    if (revision > (ctx.memory.revisions.get(pod.name) ?? 0n)) ctx.memory.revisions.set(pod.name, revision);
+    const incarnation = incarnationKey(observed.namespace, pod.name);
+    if (revision > (ctx.memory.revisions.get(incarnation) ?? 0n)) ctx.memory.revisions.set(incarnation, revision);
     const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
     const last = ctx.memory.lastSeen.get(key);
     // Deleting and recreating an EtcdCluster creates a new etcd cluster, whose revisions start over.

@@ -17,7 +17,7 @@ import { quorumStatus } from '../core/report/report.ts';
 import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
-import { rememberDeletion } from './memory.ts';
+import { incarnationKey, rememberDeletion } from './memory.ts';
 import { buildMergePatch } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
@@ -99,11 +99,15 @@ export const patchVolume = async (
  */
 export const raiseRevisionFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
   const { revisions } = stepCtx.ctx.memory;
-  const { members, quorum } = stepCtx.observed;
+  const { members, quorum, namespace } = stepCtx.observed;
+  const key = incarnationKey(namespace, volume);
   const present = members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
-  // The revision was seen on the original. A floor would stop the member, whereas `ifExists` lets the user decide.
-  if (present?.unserved === 'recreated' && quorum?.spec.backup !== undefined) revisions.delete(volume);
-  const highest = revisions.get(volume);
+  if (present?.unserved === 'recreated') {
+    if (quorum === undefined) return;
+    // The revision was seen on the original. A floor would stop the member, whereas `ifExists` lets the user decide.
+    if (quorum.spec.backup !== undefined) revisions.delete(key);
+  }
+  const highest = revisions.get(key);
   if (highest === undefined || present === undefined || highest <= (present.revisionFloor ?? -1n)) return;
   if (present.memberID === undefined) return;
   await patchVolume(stepCtx, present, { annotations: { [ANNOTATIONS.revisionFloor]: String(highest) } });

@@ -295,8 +295,12 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
 
-  'pause, searchNewerBackups': {
-    both: () => recreated(observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | volume aaaaa id=a1')),
+  'pause, waitForFiles': {
+    both: () => observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1'),
+  },
+  'waitForFiles, searchNewerBackups': {
+    both: () =>
+      recreated(observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1')),
   },
   'searchNewerBackups, remakeOutdatedPods': {
     both: () =>

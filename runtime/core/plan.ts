@@ -49,6 +49,7 @@ import { observedAfterEnd } from './members/end-operation.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
 import { continueChange } from './members/operation.ts';
 import { unknownMembers } from './members/orphans.ts';
+import { waitForFiles } from './members/recreated-volumes.ts';
 import { deleteLeftovers, replaceMember, replacementBlocked, returnUnusedSlot, scale } from './members/replacement.ts';
 import { pause, recreatePods } from './members/restart.ts';
 import { labelAgain } from './members/unlabelled.ts';
@@ -184,6 +185,8 @@ export const PHASES: readonly Phase[] = [
   phase('Pods', isBootstrapped, {
     // Always returns a step at `replicas: 0`, so no rule below starts a Pod of a paused cluster.
     pause,
+    // The rules below would report a loss of quorum, or compare data that is not complete yet.
+    waitForFiles,
     // The rules below would start members on volumes that may be older than the backups.
     searchNewerBackups,
     // Members that cannot start need the corrected spec even when there is no quorum.

@@ -16,6 +16,7 @@
  * - On a slot, `slow=Fsync/200/2` records that an fsync takes 200 ms against 2 ms on the others.
  * - `defrag nightly all left=demo-1 work=demo-2/16` is a running EtcdDefrag with demo-1 pending and demo-2, whose
  *   database was 16 MiB, in progress.
+ * - On a Pod, `filling` means that Velero is restoring the files of its volume.
  * - On a Pod, `other=ErrImagePull` or `other=30` is an unready sidecar that is waiting for that reason or has run for
  *   that many seconds.
  */
@@ -240,6 +241,7 @@ const parsePod = (member: string, text: string, shape: Shape): ObservedPod => {
     controllerUID: fields.get('owner') ?? CLUSTER_UID,
     voterRole: has('voter'),
     diverted: has('diverted') || undefined,
+    awaitsFiles: has('filling') || undefined,
     config: has('unconfigured')
       ? undefined
       : has('new')

@@ -12,6 +12,7 @@ import {
 } from '../../../api/names.ts';
 import { unknown } from '../../core/cluster/fact.ts';
 import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
+import { VELERO_CONTAINER } from '../../core/cluster/recreated.ts';
 import { readResources } from '../../core/pods/pod-resources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
@@ -64,6 +65,10 @@ export const unreadyOther = ({ status }: Pod): ObservedPod['unreadyOther'] => {
   const found = all.find(({ name, ready }) => name !== CONTAINER && !ready);
   return found === undefined ? undefined : { name: found.name, ...observedContainer(found) };
 };
+
+const awaitsFiles = ({ spec, status }: Pod): boolean =>
+  spec?.initContainers?.some(({ name }) => name === VELERO_CONTAINER) === true &&
+  status?.initContainerStatuses?.find(({ name }) => name === VELERO_CONTAINER)?.state?.terminated?.exitCode !== 0;
 
 const readTrust = ({ metadata: { annotations = {} }, spec }: Stored<Pod>): ObservedPod['trust'] => {
   const {
@@ -124,6 +129,7 @@ export const observedPod = async (
     controllerUID: controllerUID(pod),
     voterRole: role === ROLE_VOTER || role === ROLE_DIVERTED,
     diverted: role === ROLE_DIVERTED || undefined,
+    awaitsFiles: awaitsFiles(pod) || undefined,
     config,
     trust: readTrust(pod),
     certificates: metadata.annotations?.[ANNOTATIONS.certificates],

@@ -167,6 +167,8 @@ export type ObservedPod = {
   readonly voterRole: boolean;
   /** Set if the client Service leaves this voter out for now. */
   readonly diverted?: true | undefined;
+  /** Set until Velero has filled the volume, which it does only through this Pod. */
+  readonly awaitsFiles?: true | undefined;
   /** The annotation that holds the configuration for etcd's next start. */
   readonly config: string | undefined;
   /** The CAs that its etcd trusts, which are fixed when the Pod is created. */

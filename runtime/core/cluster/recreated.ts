@@ -7,6 +7,8 @@ import type { ConditionValue } from './conditions.ts';
 
 /** Velero sets this label on every object that it restores. */
 export const VELERO_LABEL = 'velero.io/restore-name';
+/** The init container that Velero adds to a restored Pod, and that runs until the files are back. */
+export const VELERO_CONTAINER = 'restore-wait';
 
 /** What a recreated object tells about its original. A tenant can write all of it. */
 export type Original = {

@@ -5,6 +5,7 @@
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
+import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { type Bootstrapped, isLeader, type Slot } from '../cluster/state.ts';
 import { isVerifiedStart } from '../pods/member-predicates.ts';
 import { copiedFrom } from './copied-volumes.ts';
@@ -14,6 +15,18 @@ const isRecreated = (s: Bootstrapped, slot: Slot): boolean =>
   slot.volume?.unserved === 'recreated' &&
   copiedFrom(s, slot) === undefined &&
   !(slot.pod !== undefined && isVerifiedStart(slot.pod));
+
+/** Without quorum, later rules would take volumes that are still being filled for lost data. */
+export const waitForFiles: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
+  about: 'RecreatedVolumes',
+  evaluate: (s) => {
+    const names = s.occupied.flatMap(({ pod }) => (pod?.awaitsFiles === true && !pod.deleting ? pod.name : []));
+    if (names.length === 0 || s.observed.membership.known) return undefined;
+    const message = `Velero is restoring the files of ${names.join(', ')}. If that restore has failed, delete these Pods`;
+    return wait('Returning', message, RETRY_MS);
+  },
+};
 
 export type Comparison = {
   readonly backup: NonNullable<Bootstrapped['quorum']['spec']['backup']>;

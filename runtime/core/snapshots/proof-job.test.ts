@@ -101,6 +101,7 @@ describe('the restore test Job', () => {
     const [volume] = podOf({ sizeBytes: 3n << 30n })?.spec?.volumes ?? [];
     const pvc = volume?.ephemeral?.volumeClaimTemplate?.spec;
     assert.deepEqual([pvc?.resources?.requests?.storage, pvc?.storageClassName], ['7Gi', 'fast']);
+    assert.deepEqual(volume?.ephemeral?.volumeClaimTemplate?.metadata?.labels, { [LABELS.helper]: 'true' });
     const { volumeClaimTemplate: _, ...inMemory } = memberWith({ storage: { medium: 'Memory', retention: 'Delete' } });
     const [memory] = podOf({ member: inMemory })?.spec?.volumes ?? [];
     assert.deepEqual(memory?.emptyDir, { sizeLimit: '1Gi' });

@@ -9,7 +9,7 @@ import type { Container, Volume } from 'kubernetes-types/core/v1.js';
 import type { StorageClass } from 'kubernetes-types/storage/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { foldResources, helperResources, proofEtcdResources } from '../../../api/helper-resources.ts';
-import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import { ANNOTATIONS, CONTAINER, DEFAULT_IMAGE_REPOSITORY, LABELS } from '../../../api/names.ts';
 import { isDefaultClass } from '../../../api/util/default-class.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
@@ -141,6 +141,8 @@ export const workVolume = ({
     name: VOLUME,
     ephemeral: {
       volumeClaimTemplate: {
+        // Backup tools can then leave the decrypted data out.
+        metadata: { labels: { [LABELS.helper]: 'true' } },
         spec: {
           accessModes: ['ReadWriteOnce'],
           ...omitUndefined({ storageClassName }),

@@ -142,6 +142,7 @@ const hangsWithFailedSettings = ({ change }: ClusterState, pod: ObservedPod): bo
 export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
     slot.pod !== undefined &&
+    slot.pod.awaitsFiles !== true &&
     // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
     (isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(slot.pod.container))) &&
     !slot.volatile &&
