@@ -37,7 +37,10 @@ test('the archiver outlives several credentials, and reports a token that is not
     await lab.bench.write(`${text}.${sign('sha256', Buffer.from(text), privateKey).toString('base64url')}`, 'next');
     await rename(lab.bench.path('next'), lab.bench.path('token'));
   };
+  // A token that is renewed only between the test's steps would expire during a slow one.
+  const keepRenewing = (): Disposable => setInterval(renewToken, 2_000);
   await renewToken();
+  using renewing = keepRenewing();
   const { endpoint, bucket } = await minio.bucket('backups');
   const archiver = await lab.startArchiver(
     { location: { ...lab.location, endpoint, bucket } },
@@ -54,16 +57,14 @@ test('the archiver outlives several credentials, and reports a token that is not
   const write = () => lab.first.client.put('key', 'value');
 
   for (const end = Date.now() + 4 * LIFETIME_SECONDS * 1_000; Date.now() < end; await pause(1_000)) {
-    await renewToken();
     await archiver.reaches(await write());
     assert.deepEqual((await archiver.report()).problems, []);
   }
 
+  renewing[Symbol.dispose]();
   await pause((LIFETIME_SECONDS + 2) * 1_000);
   const revision = await write();
   await archiver.until(({ problems }) => problems.some(({ reason }) => reason === 'AccessDenied'));
-  const renewing = setInterval(renewToken, 2_000);
-  t.after(() => clearInterval(renewing));
+  using _again = keepRenewing();
   assert.equal((await archiver.reaches(revision)).length, 1, 'the archive has no gap');
-  clearInterval(renewing);
 });

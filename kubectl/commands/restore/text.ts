@@ -24,7 +24,7 @@ const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
       );
 
 const describeSteps = (source: Source): string[] => [
-  `The operator first verifies the ${sourceNoun(source)} on a new volume while the cluster keeps serving.`,
+  `The operator first verifies the ${sourceNoun(source)} on a new volume, without stopping a member.`,
   'The cluster is then unavailable for a few seconds, and clients must restart their watches.',
   'The replaced data stays on its volumes until you delete it.',
 ];

@@ -138,7 +138,7 @@ export const operatorSubject = async (ns: TestNamespace, storage: Storage, repli
         assert.equal(proof.result, 'Passed', JSON.stringify(proof));
       },
       'base snapshot': async () => {
-        // A new archive begins with one. In an existing archive, a large database gets them only rarely.
+        // A new archive begins with one, beside the schedule's snapshot. An existing archive gets them only rarely.
         await edit(ns, NAME, { backup: { destination: { s3: { ...bucket.location, key: `bench-${++count}` } } } });
         for (const expected of [true, undefined]) {
           const isThere = async () => (await archiverReport(ns)).takingBase === expected || notYet('not yet');

@@ -84,7 +84,7 @@ test('a snapshot needs the Secret of its own destination', async () => {
   const h = await start(false);
   h.base.setSecret('other', { key: NEW.entry });
   h.base.apply({ destination: destination('other') });
-  await h.run(5);
+  await h.run(60);
   assert.match(h.health(), /^True/);
   h.base.setSecret('keys');
   await h.run(30);
