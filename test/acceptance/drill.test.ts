@@ -29,7 +29,7 @@ const drill = async (ns: TestNamespace, t: TestContext, spec: Partial<EtcdCluste
     900_000,
   );
   const { output: json } = await terminal.run('cat report.json');
-  console.log(output, JSON.stringify(JSON.parse(json)));
+  console.log(output, json.replace(/\s+/g, ' '));
   const report: DrillReport = JSON.parse(json);
   const [name = assert.fail(output)] = /etcd-drill-\w+/.exec(output) ?? [];
   assert.match(output, report.passed ? /code 0/ : /code 2/);

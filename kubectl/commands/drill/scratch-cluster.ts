@@ -31,6 +31,7 @@ export type Timing = {
 };
 
 const POLL_INTERVAL_MS = 500;
+const INTERRUPTED = { reason: 'Interrupted', message: 'The drill was interrupted.' };
 
 /** The conditions that can explain a timeout, most telling first. */
 const PROBLEMS = { Degraded: 'True', Available: 'False', Progressing: 'True', BackupHealthy: 'False' };
@@ -71,8 +72,7 @@ export class ScratchCluster {
   async waitFor<T>(what: string, check: () => Promise<T | false | undefined>): Promise<T> {
     const { now, pause, timeoutMs } = this.#timing;
     for (const end = now() + timeoutMs; now() < end; await pause(POLL_INTERVAL_MS)) {
-      if (this.signal?.aborted)
-        throw new DrillFailure({ reason: 'Interrupted', message: 'The drill was interrupted.' });
+      if (this.signal?.aborted) throw new DrillFailure(INTERRUPTED);
       const found = await check().catch((error: unknown) => {
         if (!isKubeError(error, 'Unavailable', 'Timeout')) throw error;
       });
@@ -140,7 +140,11 @@ export class ScratchCluster {
     const { archiver } = await this.waitFor('the archiver', async () => (await this.#findModels())[0]);
     const path = `/api/v1/namespaces/${this.namespace}/pods/${name}/ephemeralcontainers`;
     const body = JSON.stringify(withCrashContainer(pod, archiver));
-    const { stderr } = await this.connection.ask(['replace', `--raw=${path}`, '--filename=-'], body);
+    const { stderr } = await this.connection
+      .ask(['replace', `--raw=${path}`, '--filename=-'], body)
+      .catch(({ message }: Error) => {
+        throw new DrillFailure(this.signal?.aborted ? INTERRUPTED : { reason: 'KubectlFailed', message });
+      });
     const restarts = (of?: Pod) => of?.status?.containerStatuses?.find((one) => one.name === CONTAINER)?.restartCount;
     await this.waitFor(`etcd in ${name} to restart`, async () => {
       const now = await this.connection.kube.get(this.ref(resources.pods, name));
