@@ -23,7 +23,8 @@ export const defrag: Command = {
   options: [{ flags: '--all', description: 'Include members with less than 200Mi of reclaimable space' }],
   helpFooter: `
 A member does not serve clients while it is being defragmented, which takes a few
-seconds per gigabyte. The leader is defragmented last.
+seconds per gigabyte. A large member restarts first, so that its clients move to the
+others. The leader is defragmented last.
 If the EtcdDefrag already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<DefragTask>({
