@@ -5,6 +5,7 @@
 
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { buildConditions } from '../cluster/conditions.ts';
 import type { Observed, ObservedMember } from '../cluster/observed.ts';
 import type { StepOf } from '../cluster/steps.ts';
 
@@ -27,6 +28,13 @@ export const endOperation = (
 /** Whether the target's slot is empty afterwards. */
 export const isEmptied = ({ outcome }: EndOperation): boolean => outcome === 'removed' || outcome === 'emptied';
 
+// The report of a member uses the same values. Any difference would cost a second write for each removed member.
+export const REMOVED = {
+  reason: 'Removed',
+  message: 'the member has left the cluster and its volume is gone',
+} as const;
+export const SYNCED = { status: 'True', reason: 'Settled', message: 'this member is managed by the operator' } as const;
+
 /**
  * The status of an empty slot. It has no incarnation, so that the next member does not inherit the old one's record.
  */
@@ -37,31 +45,12 @@ export const emptiedStatus = (
 ): EtcdMemberStatus => {
   const removed = outcome === 'removed';
   const { clusterID, clusterUID } = status;
-  const lastTransitionTime = new Date(now).toISOString();
+  const ready = removed ? REMOVED : ({ reason: 'Replacing', message: 'it is being replaced by a new member' } as const);
   return {
     phase: removed ? 'Removed' : 'Pending',
     ...omitUndefined({ clusterID, clusterUID }),
     observedGeneration: generation,
-    conditions: [
-      {
-        type: 'Ready',
-        status: 'False',
-        reason: removed ? 'Removed' : 'Replacing',
-        message: removed
-          ? 'it was removed from the cluster and its volume is gone'
-          : 'it is being replaced by a new member',
-        lastTransitionTime,
-        observedGeneration: generation,
-      },
-      {
-        type: 'Synced',
-        status: 'True',
-        reason: 'Settled',
-        message: 'the operator manages this member',
-        lastTransitionTime,
-        observedGeneration: generation,
-      },
-    ],
+    conditions: buildConditions([], now, generation, { Ready: { status: 'False', ...ready }, Synced: SYNCED }),
   };
 };
 

@@ -25,6 +25,7 @@ import { currentSlowness, describeSlowness } from '../cluster/slow-members.ts';
 import { type ClusterState, isLeader, isSuspended, type Slot } from '../cluster/state.ts';
 import { currentDifference, describeDifference } from '../hash-check/hash-verdicts.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
+import { REMOVED, SYNCED } from '../members/end-operation.ts';
 import { containerProblem, isWaitingForDns, withoutReplacement } from '../pods/container-problems.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
@@ -183,7 +184,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     if (isAdopted(s) && s.slots.indexOf(slot) < (s.quorum?.status.takingOver?.size ?? 0))
       return report('Pending', 'AdoptedInPlace', 'this slot stays empty until the adopted members are replaced');
     return member.status.phase === 'Removed' || isSpare(s, slot)
-      ? report('Removed', 'Removed', 'the member has left the cluster and its volume is gone')
+      ? report('Removed', REMOVED.reason, REMOVED.message)
       : report('Pending', 'Creating', 'no member has been started in this slot yet');
   }
   // The new member's cluster ID differs from the recorded one until the controller records the new ID.
@@ -330,7 +331,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     observedGeneration: member.generation,
     conditions: buildConditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: toConditionStatus(ready), reason: reported.reason, message: reported.message },
-      Synced: { status: 'True', reason: 'Settled', message: 'this member is managed by the operator' },
+      Synced: SYNCED,
     }),
   } satisfies Record<keyof EtcdMemberStatus, unknown>);
   // Absent details equal empty ones, so that an operator upgrade does not rewrite the status of healthy members.

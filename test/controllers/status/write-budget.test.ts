@@ -71,6 +71,24 @@ describe("the number of writes, which consume Crossplane's circuit-breaker budge
     harness.close();
   });
 
+  test('is one for each removed member, also if Crossplane is slow to delete its EtcdMember', async () => {
+    const harness = createHarness();
+    harness.apply({ replicas: 5 });
+    await harness.settled();
+    const statusWrites = () => [3, 4].map((slot) => count(harness, new RegExp(`etcdmembers/status demo-${slot}$`)));
+    const before = statusWrites();
+    harness.edit({ replicas: 3 });
+    harness.crossplane.reconcile();
+    harness.crossplane.stop();
+    await harness.advance(120_000);
+    assert.deepEqual([harness.member(3).status?.phase, harness.member(4).status?.phase], ['Removed', 'Removed']);
+    assert.deepEqual(
+      statusWrites(),
+      before.map((writes) => writes + 1),
+    );
+    harness.close();
+  });
+
   test('is zero in steady state, where the EtcdCluster is not even read', async () => {
     const harness = createHarness();
     harness.apply({});
