@@ -17,6 +17,8 @@ import { selected } from './pauses.ts';
 import { NAME, operatorSubject, SLOW } from './subjects.ts';
 
 const OPERATIONS = ['snapshot', 'restore test', 'restart', 'defragmentation'];
+/** Leaves room for etcd's overhead, which is a tenth with these values. */
+const QUOTA_BYTES_PER_MB = 1_500_000;
 const REBUILD_BUDGET = { megabytes: 1_000, seconds: 90 };
 
 const secondsFor = async (work: () => Promise<unknown>): Promise<number> => {
@@ -44,9 +46,9 @@ const rebuild = async (ns: TestNamespace): Promise<number> => {
 };
 
 const benchSize = async (ns: TestNamespace, megabytes: number, replicas: number): Promise<Measurement[]> => {
-  // A restore needs room for three copies, and the default quota follows the size.
+  // A restore needs room for three copies.
   const size = `${Math.max(8, Math.ceil(megabytes / 250))}Gi`;
-  const subject = await operatorSubject(ns, { size }, replicas);
+  const subject = await operatorSubject(ns, { size }, replicas, { quotaBackendBytes: megabytes * QUOTA_BYTES_PER_MB });
   await using endpoints = await watchReadyEndpoints(ns, NAME);
   const access = { endpoints, tls: subject.tls };
   await withMembers(access, replicas, (members) => fill(members, megabytes));

@@ -1,6 +1,7 @@
 /** The two clusters that the benchmark compares, and how each planned operation is done on them. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/names.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
 import type { EtcdWatchClient } from '../../../runtime/ports/etcd-watch.ts';
@@ -67,7 +68,12 @@ const compact: Operation = async (members) => {
   await client.compact((await client.currentRevision()).revision, SLOW);
 };
 
-export const operatorSubject = async (ns: TestNamespace, storage: Storage, replicas = 3): Promise<Subject> => {
+export const operatorSubject = async (
+  ns: TestNamespace,
+  storage: Storage,
+  replicas = 3,
+  options: NonNullable<EtcdClusterSpec['options']> = {},
+): Promise<Subject> => {
   const bucket = await ensureBucket(ns.cluster, ns.namespace);
   const destination = { s3: bucket.location };
   const issuerRef = { name: 'ca' };
@@ -77,6 +83,7 @@ export const operatorSubject = async (ns: TestNamespace, storage: Storage, repli
     etcdCluster(NAME, {
       version: OLDER_VERSION,
       replicas,
+      options,
       storage: { ...storage, retention: 'Delete' },
       resources: { requests: { cpu: '100m' } },
       tls: { client: { certManager: { serverIssuerRef: issuerRef } }, peer: { certManager: { issuerRef } } },
